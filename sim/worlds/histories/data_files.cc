@@ -13,6 +13,8 @@ namespace {
 
 constexpr const char* kSnapshot = "/data/dump.rdb";
 constexpr const char* kDeclaration = "/data/dump.rdb.restore";
+constexpr const char* kPendingRestore = "/data/dump.rdb.restoring";
+constexpr const char* kMembers = "/data/members-6379.conf";
 constexpr const char* kAofDirectory = "/data/appendonlydir";
 constexpr Bytes kKeyPrefix = "{b}write-";  // the tag belongs to the slots of the first shard
 
@@ -77,15 +79,16 @@ Writes DataFiles::dropped_writes() const {
 std::string DataFiles::describe() const {
   const std::string snapshot = disk_.content(kSnapshot).value_or(""), aof = append_only_file();
   const Bytes base = Bytes(aof).substr(0, aof.find("#HISTORY:"));
-  return fmt::format("{} {} {} {} {} {} {}", copy_in_file(snapshot),
+  return fmt::format("{} {} {} {} {} {} {} {} {}", copy_in_file(snapshot),
                      aux_field(snapshot, "repl-id", 40),
                      aux_field(snapshot, persist::kAuxHadAof, 1), copy_in_file(aof),
-                     writes_in(base, 0), aof.contains("FLUSHALL"), disk_.exists(kDeclaration));
+                     writes_in(base, 0), aof.contains("FLUSHALL"), disk_.exists(kPendingRestore),
+                     disk_.exists(kMembers), dropped_writes());
 }
 
 DataFiles::Contents DataFiles::contents() const {
   std::vector<std::string> paths = paths_in(kAofDirectory);
-  paths.emplace_back(kSnapshot);
+  paths.insert(paths.end(), {kSnapshot, kMembers});
   Contents contents;
   for (const std::string& path : paths)
     if (const auto content = disk_.content(path)) contents[path] = *content;
@@ -97,7 +100,7 @@ void DataFiles::replace_by(const Contents& contents) {
   const std::string attic = fmt::format("/attic/{}", paths_in("/attic").size());
   CHECK(disk_.make_directories(attic + "/data"));
   for (const std::string& path : paths_in("/data"))
-    if (path.starts_with(kSnapshot) || path.starts_with(kAofDirectory))
+    if (path.starts_with(kSnapshot) || path.starts_with(kAofDirectory) || path == kMembers)
       CHECK(disk_.rename(path, attic + path));
   CHECK(disk_.sync_directory("/data"));
   for (const auto& [path, content] : contents) {

@@ -35,7 +35,7 @@ class DataFiles {
   // What decides about the next start, without times and offsets.
   std::string describe() const;
 
-  // The snapshot and the append-only directory.
+  // The snapshot, the append-only directory and the list of members.
   Contents contents() const;
   void replace_by(const Contents& contents);
   // These leave all other files in place.
