@@ -75,6 +75,10 @@ def fail_over(nodes: Nodes, data: list[Node], sentinels: list[Node]) -> Node:
 
 def lead(leader: Node, data: list[Node], sentinels: list[Node]) -> None:
     """Has this Sentinel replace a healthy primary, until all Sentinels name another."""
+    # The others undo a promotion that is not announced within four of these periods, and a Redis
+    # Sentinel may need more than a second to notice its own.
+    for node in sentinels:
+        node.call("SENTINEL", "DEBUG", "publish-period", 2000)
     before = port_told_by(leader)
     wait_until(lambda: "no error" in leader.error_of("SENTINEL", "FAILOVER", "g"),
                "it knows a good replica", SWITCH)
