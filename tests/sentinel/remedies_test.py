@@ -69,6 +69,15 @@ def test_the_plain_failover_replaces_a_primary_that_cannot_hand_over(nodes: Node
         assert "without a handover" in watcher.log()
 
 
+def test_the_plain_failover_frees_a_primary_that_cannot_log_in_to_its_successor(nodes: Nodes):
+    primary, replica = nodes.redis(masterauth="outdated"), nodes.banyan()
+    watcher = watch_alone(nodes, primary, replica)
+    order_failover(watcher)
+    wait_exchanged(watcher, primary, replica)
+    wait_until(lambda: primary.info("replication")["master_failover_state"] == "no-failover",
+               "the old primary holds no writers", SWITCH)
+
+
 def test_only_force_promotes_a_replica_that_cannot_catch_up(nodes: Nodes):
     primary, replica = nodes.banyan(), nodes.banyan()
     watcher = watch_alone(nodes, primary, replica)

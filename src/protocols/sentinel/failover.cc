@@ -108,21 +108,6 @@ void wait_for_votes(Group& group, Step& step) {
   if (step.now >= failover.next_round && asks_for_votes(group, step)) start_round(group, step);
 }
 
-bool tries_handover(const Group& group) {
-  return group.failover.order.is_plain && group.failover.order.is_coordinated;
-}
-
-// A primary that hangs gets no order to hand over, because it would run it when it continues.
-bool awaits_sign_of_life(Group& group, Step& step) {
-  const bool has_answered = group.primary.info && group.primary.info_at >= group.failover.started &&
-                            group.primary.commands.is_up();
-  std::string obstacle = find_obstacle(group, step.now);
-  if (!has_answered && step.now - group.failover.since > kMuteAfter)
-    obstacle = "the primary does not answer";
-  if (!obstacle.empty()) go_on_without_primary(group, obstacle, step);
-  return obstacle.empty() && !has_answered;
-}
-
 void select(Group& group, Step& step) {
   if (tries_handover(group) && awaits_sign_of_life(group, step)) return;
   const bool is_stale = std::ranges::any_of(group.replicas, [&](const Peer& replica) {
@@ -427,15 +412,6 @@ void start_failover(Group& group, const Order& order, Step& step) {
   step.announce(Level::warning, "+try-failover", group);
   start_round(group, step);
   ask_info_of_members(group, step);
-}
-
-void go_on_without_primary(Group& group, Bytes reason, Step& step) {
-  group.failover.order.is_coordinated = false;
-  step.out.push_back(LogLine{
-      Level::warning,
-      fmt::format("The failover of {} goes on without a handover, because {}. The most recent "
-                  "writes may be lost.",
-                  group.settings.name, reason)});
 }
 
 void advance_failover(Group& group, Step& step) {

@@ -25,8 +25,6 @@ inline constexpr Duration kForcedWait = 1s;
 // Starts when the primary is agreed to be down and the last attempt is long enough ago.
 void start_failover_if_needed(Group& group, Step& step);
 void start_failover(Group& group, const Order& order, Step& step);
-// From here on, the failover is not coordinated. `reason` is for the log.
-void go_on_without_primary(Group& group, Bytes reason, Step& step);
 // Advances the failover as far as possible now.
 void advance_failover(Group& group, Step& step);
 // The primary's reply to the order to hand over its role.

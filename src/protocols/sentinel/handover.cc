@@ -1,5 +1,7 @@
 #include "protocols/sentinel/handover.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "protocols/sentinel/identity.h"
@@ -49,6 +51,30 @@ std::string find_obstacle(const Group& group, AwakeInstant now) {
   if (primary.is_behind || is_unfit(primary)) return "the primary has stepped down";
   if (primary.info->is_loading) return "the primary is loading its data";
   return {};
+}
+
+void go_on_without_primary(Group& group, Bytes reason, Step& step) {
+  group.failover.order.is_coordinated = false;
+  step.out.push_back(LogLine{
+      Level::warning,
+      fmt::format("The failover of {} goes on without a handover, because {}. The most recent "
+                  "writes may be lost.",
+                  group.settings.name, reason)});
+}
+
+bool tries_handover(const Group& group) {
+  return group.failover.order.is_plain && group.failover.order.is_coordinated;
+}
+
+// A primary that hangs gets no order to hand over, because it would run it when it continues.
+bool awaits_sign_of_life(Group& group, Step& step) {
+  const bool has_answered = group.primary.info && group.primary.info_at >= group.failover.started &&
+                            group.primary.commands.is_up();
+  std::string obstacle = find_obstacle(group, step.now);
+  if (!has_answered && step.now - group.failover.since > kMuteAfter)
+    obstacle = "the primary does not answer";
+  if (!obstacle.empty()) go_on_without_primary(group, obstacle, step);
+  return obstacle.empty() && !has_answered;
 }
 
 HandoverVerdict judge_handover(const Group& group, const Peer& chosen, AwakeInstant now) {

@@ -20,6 +20,13 @@ bool is_mute(const Peer& primary, AwakeInstant now);
 // Returns the obstacle in words for the log, or nothing if the primary can be asked to hand over.
 std::string find_obstacle(const Group& group, AwakeInstant now);
 
+// From here on, the failover is not coordinated. `reason` is for the log.
+void go_on_without_primary(Group& group, Bytes reason, Step& step);
+// A plain failover is running, and is still coordinated.
+bool tries_handover(const Group& group);
+// Whether the primary has yet to answer in this failover. After an obstacle, it goes on without it.
+bool awaits_sign_of_life(Group& group, Step& step);
+
 struct HandoverVerdict {
   enum class Next : std::uint8_t { wait, choose_again, force, refused, timed_out };
   Next next = Next::wait;

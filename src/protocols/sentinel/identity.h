@@ -5,10 +5,10 @@
 //
 // Vocabulary   A process is a *member* if it follows a member, or if its history has the lineage of
 //              a member's (quorum/lineage.h). It is a *stranger* if it has keys of another group,
-//              follows a primary of another group, or comes with writes that were made
-//              outside the group. A restored primary is a member whatever its data are. What shows nothing either way, such as an empty
-//              server or a Redis, is a member as soon as a new lookup of its name has confirmed the
-//              address.
+//              follows a primary of another group, or comes with writes that were made outside the
+//              group. A restored primary is a member whatever its data are. What shows nothing
+//              either way, such as an empty server or a Redis, is a member as soon as a new lookup
+//              of its name has confirmed the address.
 // Invariants   A member stays one as long as its process lives. A stranger counts as down, and gets
 //              no order, lease or hello. The primary becomes a stranger only if a replica has the
 //              group's keys.

@@ -1,45 +1,9 @@
 #include "protocols/sentinel/identity.h"
 
-#include "protocols/quorum/lineage.h"
-#include "protocols/sentinel/group_for_test.h"
+#include "protocols/sentinel/histories_for_test.h"
 
 namespace banyan::sentinel {
 namespace {
-
-struct IdentityTest : GroupForTest {
-  static std::string history(char group, char random, std::uint32_t term = 0) {
-    return quorum::Lineage{std::string(12, group), term}.mark(std::string(40, random));
-  }
-  static constexpr const char* kKeys = "db0:keys=1\r\n";
-  static constexpr const char* kOffset = "master_repl_offset:500\r\n";
-  static constexpr const char* kOnlyLoaded = "replica_only_loaded:1\r\n";
-
-  void begin(bool have_lineage = true) {
-    for (auto& [host, server] : servers) {
-      server.run_id = host;
-      server.more = kKeys;
-      if (have_lineage) server.replid = history('a', '1', 1);
-    }
-    speak_for(20s);
-    run_for(300ms);
-  }
-  // Another process has the address, and it is a primary.
-  void replace(const std::string& host, std::string replid, std::string more) {
-    servers[host] = {.is_replica = false,
-                     .follows = "",
-                     .replid = std::move(replid),
-                     .run_id = "new " + host,
-                     .more = std::move(more)};
-    commands.clear();
-    break_links(host);
-  }
-  void speak_for(Duration length) {
-    for (const Instant end = now + length; now < end; run_for(1s)) {
-      hear_hello("s1", 'a', group().config_epoch, group().current_primary().host);
-      hear_hello("s2", 'b', group().config_epoch, group().current_primary().host);
-    }
-  }
-};
 
 TEST_F(IdentityTest, a_stranger_in_a_replicas_place_gets_no_order_and_no_hello) {
   begin();
@@ -122,15 +86,6 @@ TEST_F(IdentityTest, a_replica_that_returns_with_keys_of_another_group_gets_no_h
   EXPECT_TRUE(heard("-stranger"));
 }
 
-// Lines of INFO. The history has the group's first id up to `end`, and then the id `own`.
-std::string told(std::int64_t end, const std::string& own, std::int64_t own_writes,
-                 const char* tenure) {
-  const quorum::Position first{IdentityTest::history('a', '1', 1), end};
-  const quorum::Position present{own, end + own_writes};
-  const quorum::History history{{first, present}, own_writes > 0 ? present : first};
-  return "db0:keys=1\r\nrepl_history:" + history.text() + "\r\nprimary_tenure:" + tenure + "\r\n";
-}
-
 struct LostWritesTest : IdentityTest {
   const std::string restarted = history('a', '2', 1), former = history('a', '3', 1);
 
@@ -170,16 +125,6 @@ TEST_F(LostWritesTest, a_primary_that_is_back_with_all_writes_keeps_its_role) {
                told(500, restarted, 0, "restarted"));
   EXPECT_TRUE(was_sent("r1", "SLAVEOF p"));
 }
-
-struct HistoriesTest : IdentityTest {
-  const std::string first = history('a', '1', 1);
-
-  void begin_with_histories() {
-    begin();
-    for (auto& [host, server] : servers) server.more = told(500, first, 0, "settled");
-    speak_for(11s);
-  }
-};
 
 TEST_F(HistoriesTest, a_server_made_from_a_backup_is_a_stranger_in_the_primarys_place) {
   begin_with_histories();
@@ -359,139 +304,6 @@ TEST_F(CloneTest, a_replica_that_restarts_as_a_primary_and_takes_writes_is_conve
   replace("r2", history('a', '2', 1), told(100, history('a', '2', 1), 9, "settled"));
   speak_for(30s);
   EXPECT_TRUE(was_sent("r2", "SLAVEOF p"));
-}
-
-struct RestartTest : HistoriesTest {
-  static constexpr const char* kLoading = "loading:1\r\n";
-  static constexpr const char* kAsking = "primary_lease_state:asking\r\n";
-  const std::string restored =
-      std::string(kKeys) + "primary_tenure:ordered\r\nprimary_restored:1\r\n";
-  const std::string second = history('a', '2', 1);
-
-  RestartTest() {
-    for (auto& [host, server] : servers) server.lease_ms = 1000;
-    begin_with_histories();
-  }
-  void restart(const std::string& host, const std::string& replid, const std::string& more) {
-    servers[host] = {.is_replica = false,
-                     .replid = replid,
-                     .run_id = "new " + host,
-                     .more = more,
-                     .lease_ms = 1000};
-    commands.clear();
-    break_links(host);
-  }
-  void begin_load(const std::string& host) { restart(host, history('f', 'f'), kLoading); }
-  void end_load(const std::string& host, std::int64_t end) {
-    Server& server = servers[host];
-    server.is_replica = true;
-    server.is_link_up = false;
-    server.replid = first;
-    server.lease_ms = 0;
-    server.more = told(end, first, 0, "settled") + kOnlyLoaded;
-  }
-  void restart_primary(std::int64_t end) {
-    restart("p", second, told(end, second, 0, "restarted") + kAsking);
-  }
-  bool has_lease() const {
-    return std::ranges::any_of(commands, [](const auto& each) {
-      return each.first == "p" && each.second.starts_with("LEASE m") &&
-             !each.second.ends_with(" 0");
-    });
-  }
-};
-
-TEST_F(RestartTest, a_restored_primary_leads_with_data_of_any_group) {
-  restart("p", history('b', '2'), restored + kAsking);
-  begin_load("r1");
-  speak_for(30s);
-  EXPECT_TRUE(has_lease());
-  end_load("r1", 500);
-  speak_for(30s);
-  EXPECT_FALSE(heard("+stranger") || heard("+sdown"));
-}
-
-TEST_F(RestartTest, a_restored_server_has_no_rights_in_a_replicas_place) {
-  restart("r1", history('b', '2'), restored);
-  speak_for(2s);
-  EXPECT_TRUE(heard("+stranger"));
-  servers["r1"].replid = second;
-  servers["r1"].more = told(100, second, 0, "ordered") + restored + kOffset;
-  end_process("r2");
-  end_process("p");
-  speak_for(group().settings.failover_timeout - 1s);
-  EXPECT_EQ(group().current_primary().host, "p");
-}
-
-TEST_F(RestartTest, the_first_lease_waits_for_a_member_that_loads) {
-  begin_load("r1");
-  restart_primary(500);
-  speak_for(600s);
-  EXPECT_FALSE(has_lease() || heard("+sdown"));
-  EXPECT_EQ(times_logged("r1:6379 is loading"), 1);
-  end_load("r1", 500);
-  speak_for(2s);
-  EXPECT_TRUE(has_lease());
-}
-
-TEST_F(RestartTest, the_wait_ends_when_that_member_is_down) {
-  begin_load("r1");
-  restart_primary(500);
-  speak_for(5s);
-  silent.insert("r1");
-  speak_for(4s);
-  EXPECT_TRUE(has_lease());
-}
-
-TEST_F(RestartTest, nothing_waits_for_a_member_that_cannot_be_promoted) {
-  servers["r1"].priority = 0;
-  speak_for(11s);
-  begin_load("r1");
-  restart_primary(500);
-  speak_for(1s);
-  EXPECT_TRUE(has_lease());
-}
-
-TEST_F(RestartTest, a_primary_that_has_led_keeps_its_leases_although_it_has_taken_no_write) {
-  begin_load("r1");
-  restart("p", second, told(500, second, 0, "restarted") + "primary_lease_state:leading\r\n");
-  speak_for(1s);
-  EXPECT_TRUE(has_lease());
-}
-
-TEST_F(RestartTest, the_member_that_loads_longest_leads_if_it_has_the_most) {
-  begin_load("r1");
-  begin_load("r2");
-  restart_primary(300);
-  end_load("r2", 400);
-  speak_for(600s);
-  EXPECT_EQ(group().current_primary().host, "p");
-  end_load("r1", 500);
-  speak_for(10s);
-  EXPECT_EQ(group().current_primary().host, "r1");
-  EXPECT_FALSE(has_lease());
-}
-
-TEST_F(RestartTest, a_replica_that_was_in_sync_is_promoted_while_another_one_loads) {
-  begin_load("r1");
-  speak_for(2s);
-  end_process("p");
-  run_for(400ms);
-  EXPECT_EQ(group().current_primary().host, "r2");
-}
-
-TEST_F(RestartTest, a_group_of_replicas_gets_a_primary_as_soon_as_all_have_loaded) {
-  const GroupOption patience{"down-after-milliseconds", {"default"}};
-  tell([&](Actions& out) { EXPECT_TRUE(core.set("g", std::span(&patience, 1), now, out)); });
-  for (const char* host : {"p", "r1", "r2"}) begin_load(host);
-  end_load("p", 400);
-  servers["p"].follows = "r1";
-  end_load("r2", 400);
-  speak_for(10s);
-  EXPECT_FALSE(heard("+sdown"));
-  end_load("r1", 500);
-  speak_for(3s);
-  EXPECT_EQ(group().current_primary().host, "r1");
 }
 
 struct VanishingTest : GroupForTest {

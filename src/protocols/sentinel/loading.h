@@ -1,7 +1,7 @@
 // Loading: makes decisions wait for a member that is loading its files. Its history is unknown
 // until it has finished, and it may be the only one with the group's last writes.
 //
-// Invariants   The wait has no time limit while the member answers, and ends when it counts as down.
+// Invariants   The wait has no time limit while the member answers, and ends when it is down.
 //              A primary that has led, and a replica that has kept running, are never held up.
 // Threads      None.
 #pragma once

@@ -22,6 +22,7 @@ bool is_urgent(const Group& group, const Peer& peer, const Step& step) {
   const bool in_trouble = group.primary.is_down() || group.agreed_down_since ||
                           group.failover.state != Failover::State::none;
   if (peer.identity != Peer::Identity::member) return true;
+  if (peer.info && peer.info->is_handing_over) return true;
   // The replicas of a primary that has just started are still to come.
   if (peer.kind == Peer::Kind::primary)
     return step.now - peer.met_at < step.self.periods.info || is_unfit(peer) ||
@@ -126,9 +127,9 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
   if (peer.is_data() && (!peer.is_info_current || peer.identity == Peer::Identity::stranger))
     return;
   // A primary that has paused writes would hold the hello, and with it our later requests.
-  if (&peer == &group.primary && group.failover.order.is_coordinated &&
-      group.failover.state == Failover::State::wait_promotion)
-    return;
+  const bool has_order = &peer == &group.primary && group.failover.order.is_coordinated &&
+                         group.failover.state == Failover::State::wait_promotion;
+  if (has_order || (peer.info && peer.info->is_handing_over)) return;
   // Before it is on disk: others must not send clients to a primary that was replaced, and an older
   // configuration, which a restart may bring back, has no effect.
   if (!peer.hello_sent_at || step.now - *peer.hello_sent_at >= periods.publish)
