@@ -64,7 +64,8 @@ void read_identity(Bytes name, Bytes value, Info& info) {
   if (name == "primary_is_behind") info.is_behind = value == "1";
   if (name == "replica_only_loaded") info.has_only_loaded = value == "1";
   if (name == "master_failover_state") info.is_handing_over = value != "no-failover";
-  if (name == "primary_lease_state") info.is_asking = value == "asking";
+  if ((name == "primary_lease_state" && value == "asking") || name == "primary_waits_for_loading")
+    info.is_asking = true;
   if (name == "primary_restored") info.is_restored = value == "1";
   if (name == "master_sync_in_progress") info.is_syncing = value == "1";
   if (name == "primary_is_leaving") info.is_leaving = value == "1";

@@ -32,7 +32,7 @@ struct Info {
   quorum::Tenure tenure = quorum::Tenure::settled;  // of a primary
   // Of a Banyan primary:
   bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
-  bool is_asking = false;                // it has restarted, and waits for its first lease
+  bool is_asking = false;                // it has restarted, and serves no clients yet
   bool is_restored = false;              // an administrator has declared its data to be a restore
   bool is_leaving = false;               // it wants to hand its role over and shut down
   std::vector<Address> better_replicas;  // for which it has stepped down; they are not connected

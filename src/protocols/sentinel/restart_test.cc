@@ -77,6 +77,18 @@ TEST_F(RestartTest, the_first_lease_waits_for_a_member_that_loads) {
   EXPECT_TRUE(has_lease());
 }
 
+TEST_F(RestartTest, a_replica_that_a_waiting_primary_has_refused_for_long_can_replace_it) {
+  begin_load("r1");
+  restart("p", second, told(500, second, 0, "restarted") + "primary_waits_for_loading:r1:6379\r\n");
+  servers["p"].lease_ms = 0;
+  servers["r2"].link_down_s = 600;
+  speak_for(600s);
+  EXPECT_FALSE(heard("+sdown"));
+  end_process("p");
+  speak_for(2s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+}
+
 TEST_F(RestartTest, the_wait_ends_when_that_member_is_down) {
   begin_load("r1");
   restart_primary(500);
