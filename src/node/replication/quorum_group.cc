@@ -127,6 +127,7 @@ quorum_mode::Data QuorumGroup::data() const {
           .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot,
           .is_foreign = is_foreign,
           .is_stored = stores_due_ == 0 && !files_.is_storing(),
+          .awaits_answers = core_->state() == Voter::State::asking && links_.awaits_answers(),
           .continued = number(data_epoch_) > 0
                            ? quorum_mode::Rank{}
                            : last_rank_in(node_.log_history().ancestry(), roster.group)};
@@ -244,7 +245,7 @@ void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question, 
   // A voter finds its own name by a question without a name, so that question gets its answer.
   const auto* const asked = std::get_if<quorum_mode::StateAsked>(&question);
   const bool is_rivals = asked != nullptr
-                             ? asked->asker.value_or("-") != "-"
+                             ? !leads() && asked->asker.value_or("-") != "-"
                              : std::holds_alternative<quorum_mode::PromiseAsked>(question);
   if (core_->is_restoring() && is_rivals)
     return answer(client, [](resp::ReplyWriter& reply) {

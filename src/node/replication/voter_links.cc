@@ -1,5 +1,7 @@
 #include "node/replication/voter_links.h"
 
+#include <algorithm>
+
 #include "node/clients/worker.h"
 #include "protocols/replication/types.h"
 
@@ -95,6 +97,11 @@ void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
   if (question.kind == VoterQuestion::Kind::promise && link->connection.is_open())
     promise_asked_.try_emplace(voter, now);
   link->send(question);
+}
+
+bool VoterLinks::awaits_answers() const {
+  return std::ranges::any_of(
+      links_, [](const auto& link) { return link.second->connection.awaited() > 0; });
 }
 
 void VoterLinks::doubt(const std::string& voter) {

@@ -35,6 +35,7 @@ class VoterLinks {
   void ask(const std::string& voter, const VoterQuestion& question);
   // Whether a replica of this name ("10.0.0.7:6379") is that voter, which may have a host name.
   bool is_same(const std::string& voter, const std::string& replica) const;
+  bool awaits_answers() const;
   // How long the slowest of the recent promises took.
   Duration promise_time() const { return promise_time_; }
   // Another server may have answered. The voter's address is looked up again for a later request.

@@ -67,6 +67,13 @@ void Voter::pass_time(const Data& data, Instant now) {
   if (!now_ && electorate_.roster().has_stamp() && voters().size() == 1)
     listens_until_ = now + kListen;
   now_ = now;
+  const bool has_leaders_data = number(data.leader) > 0 && data.rank.epoch >= data.leader;
+  if (has_leaders_data || certain_ > 0) {
+    had_leader_ = true;
+    is_restoring_ = false;
+    restorer_.clear();
+    awaits_restore_until_ = {};
+  }
   if (data.is_foreign && state_ != State::leading) is_sure_ = false;
 }
 
@@ -158,6 +165,7 @@ bool Voter::is_adrift(Instant now) const {
 
 void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& out) {
   if (state_ != State::following) return;
+  if (now < awaits_restore_until_) return handle(LeadWanted{}, data, now, out);
   if (!electorate_.knows(self_)) {
     out.emplace_back(LogLine{LogLevel::warning,
                              "This node cannot lead: its address is not in repl-voters, or it has "
@@ -189,7 +197,7 @@ void Voter::handle(const DataRestored&, const Data&, Instant, Actions& out) {
 
 // A group that is running does not wait, because that voter will only catch up with it.
 void Voter::handle(const RestoreHeard& event, const Data&, Instant now, Actions& out) {
-  if (had_leader_ || (is_restoring_ && self_ <= event.voter)) return;
+  if (had_leader_ || state_ == State::leading || (is_restoring_ && self_ <= event.voter)) return;
   is_restoring_ = false;
   if (now >= awaits_restore_until_)
     out.emplace_back(LogLine{
@@ -252,6 +260,8 @@ void Voter::ask(const Data& data, Instant now, Actions& out) {
 }
 
 void Voter::handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out) {
+  if (now < awaits_restore_until_ && event.wanted.candidate != restorer_)
+    return void(out.emplace_back(Reply{event.token, answer(data)}));
   const Roster known = electorate_.roster();
   const bool is_admitted = admits(event.wanted, event.roster, false, out);
   if (is_admitted) seen_ = std::max(seen_, event.wanted.epoch);
@@ -282,7 +292,8 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   if (!electorate_.knows(event.voter) || event.voter == self_) return;
   const std::optional<Roster>& roster = event.answer.roster;
   if (roster && electorate_.is_other_group(*roster)) return void(peers_.all().erase(event.voter));
-  if (event.voter == restorer_) awaits_restore_until_ = {};
+  if (event.voter == restorer_ && event.answer.promised.candidate != restorer_)
+    awaits_restore_until_ = {};
   Peer& peer = peers_.note_answer(event.voter, event.answer, now);
   // The voter has started with the files of another voter, which may lack writes that it has
   // confirmed.
@@ -352,7 +363,8 @@ bool Voter::may_start(Instant now) const {
 void Voter::decide(const Data& data, Instant now, Actions& out) {
   CHECK(state_ == State::asking);
   DCHECK(std::ranges::all_of(votes_, [&](const auto& v) { return v.second.promised == promise_; }));
-  if (now < awaits_restore_until_) return;
+  // At the start of a group, a voter that has not answered yet may be restoring a backup.
+  if (!had_leader_ && data.awaits_answers && now - stood_at_ < kAnnounce) return;
   std::size_t given = 0, sure = 0, missing = 0;
   for (const std::string& voter : voters()) {
     const auto vote = votes_.find(voter);
@@ -388,17 +400,10 @@ void Voter::handle(const DataChanged&, const Data& data, Instant now, Actions& o
   be_sure_if_complete(data);
 }
 
-void Voter::note_leader() {
-  had_leader_ = true;
-  is_restoring_ = false;
-  awaits_restore_until_ = {};
-}
-
 void Voter::lead(Instant now, Actions& out) {
   CHECK(state_ == State::asking || state_ == State::fetching);
   CHECK(!marker_end_);  // The marker of an earlier epoch must not make anything certain.
   state_ = State::leading;
-  note_leader();
   is_sure_ = true;
   complete_from_.reset();
   wants_to_lead_ = false;
@@ -430,7 +435,8 @@ void Voter::handle(const LeaderHeard& event, const Data& data, Instant now, Acti
   if (is_admitted && event.leader.epoch >= promise_.epoch &&
       event.leader.epoch >= data.rank.epoch) {
     leader_heard_at_ = now;
-    note_leader();
+    is_restoring_ = false;
+    awaits_restore_until_ = event.leader.candidate == restorer_ ? now + kAbandoned : Instant{};
     if (state_ != State::following || wants_to_lead_) give_up(out);
     if (!is_sure_ && (!complete_from_ || complete_from_->epoch != event.leader.epoch))
       complete_from_ = Rank{event.leader.epoch, event.end};

@@ -32,9 +32,9 @@
 //              it the wish of all voters that it names, or by ordering a *takeover*. After a
 //              takeover, the list consists of the voters that answered.
 //              The operator can also *restore* a stopped group from a backup on one voter. That
-//              voter leads without fetching, so that all writes which the backup lacks are given up.
-//              Until then it answers no candidate, and the others wait for it. If several voters
-//              were restored, the one with the lowest name counts.
+//              voter leads without fetching, which gives up all writes that the backup lacks. It
+//              answers no candidate until its marker is certain, and the others vote for no one
+//              else until they have its data. Of several restored voters, the lowest name counts.
 // Threads      None.
 // Failure      tick() repeats messages that were lost. A voter that cannot persist its promise does
 //              not give it, because later actions wait for Persist.
@@ -65,10 +65,11 @@ struct Data {
   Rank rank{};
   // The epoch of the primary whose stream is arriving; 0 if there is none or it has no epochs.
   Epoch leader{};
-  bool is_linked = false;     // it is connected to its primary and has synchronised with it
-  bool is_receiving = false;  // it is receiving the stream or a snapshot from that primary
-  bool is_foreign = false;    // the data belong to another group, so their rank is 0
-  bool is_stored = true;      // every Persist so far is on the disk
+  bool is_linked = false;       // it is connected to its primary and has synchronised with it
+  bool is_receiving = false;    // it is receiving the stream or a snapshot from that primary
+  bool is_foreign = false;      // the data belong to another group, so their rank is 0
+  bool is_stored = true;        // every Persist so far is on the disk
+  bool awaits_answers = false;  // a request to a voter is outstanding
   // If the node has run without quorum mode, its data have epoch 0. They still contain the group's
   // writes up to this rank.
   Rank continued{};
@@ -283,7 +284,6 @@ class Voter {
   bool may_start(Instant now) const;
   void ask(const Data& data, Instant now, Actions& out);
   void decide(const Data& data, Instant now, Actions& out);
-  void note_leader();
   void lead(Instant now, Actions& out);
   void be_sure_if_complete(const Data& data);
   bool has_promised(const Peer& peer) const;
@@ -313,7 +313,7 @@ class Voter {
   bool wants_to_lead_ = false;
   bool has_stepped_down_ = false;
   bool is_restoring_ = false;
-  bool had_leader_ = false;  // since the start of this node
+  bool had_leader_ = false;  // it has had a leader's data since its start
   std::string restorer_;     // the other voter whose restore this one waits for
   Instant awaits_restore_until_{};
   std::optional<Instant> now_{};  // the time of the last call

@@ -50,6 +50,11 @@ TEST_F(VoterTest, a_restored_voter_leads_without_the_later_data_of_the_others) {
   const Answer later{.promised = voter.promise(), .rank = {Epoch{}, 900}, .is_sure = true};
   EXPECT_EQ(find<Lead>(after(Answered{"b", later})), nullptr) << "its own vote is not sure";
   EXPECT_NE(find<Lead>(after(Answered{"c", later})), nullptr);
+  data.rank = {voter.promise().epoch, 10};
+  after(MarkerWritten{10});
+  EXPECT_TRUE(voter.is_restoring()) << "no other voter has its data yet";
+  after(Confirmed{"b", 10});
+  after(DataChanged{});
   EXPECT_FALSE(voter.is_restoring());
 }
 
@@ -61,15 +66,27 @@ TEST_F(VoterTest, a_restore_ends_if_the_group_has_a_leader) {
 
 TEST_F(VoterTest, a_voter_that_has_just_started_waits_for_a_restore) {
   after(RestoreHeard{"c"});
+  after(PromiseAsked{1, {Epoch{2}, "b"}});
+  EXPECT_EQ(voter.promise(), Promise{});
+  after(PromiseAsked{2, {Epoch{3}, "c"}});
+  EXPECT_EQ(voter.promise().candidate, "c");
+  after(LeaderHeard{3, {Epoch{3}, "c"}});
+  EXPECT_EQ(find<AskPromise>(after(LeadOrdered{})), nullptr) << "it has not copied the data yet";
+  now += Voter::kAbandoned;
+  lead();
+}
+
+TEST_F(VoterTest, the_first_election_gives_all_voters_a_moment_to_answer) {
+  data.awaits_answers = true;
   after(LeadOrdered{});
   const Answered vote{"b", {.promised = voter.promise(), .is_sure = true}};
   EXPECT_EQ(find<Lead>(after(vote)), nullptr);
-  now += Voter::kAbandoned;
-  EXPECT_NE(find<Lead>(after(vote)), nullptr) << "the restored voter has fallen silent";
+  now += Voter::kAnnounce;
+  EXPECT_NE(find<Lead>(after(vote)), nullptr);
 }
 
 TEST_F(VoterTest, a_running_group_does_not_wait_for_a_restore) {
-  after(LeaderHeard{1, {Epoch{3}, "b"}});
+  data = {.rank = {Epoch{3}, 10}, .leader = Epoch{3}, .awaits_answers = true};
   after(RestoreHeard{"c"});
   lead();
 }
