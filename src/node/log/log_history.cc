@@ -250,13 +250,16 @@ void LogHistory::change_id() {
   on_change();
 }
 
-// The epochs in a backup say nothing about the present voters.
+// With an active log, the first snapshot has the id that the replicas will follow. The epochs in a
+// backup say nothing about the present voters.
 void LogHistory::begin_restored(Bytes former_id) {
+  activate();
   leave_history();
   if (node_.settings().replication.needs_quorum()) ancestry_ = {};
   history_.adopt(fresh_id(quorum::Lineage::of(former_id.empty() ? history_.id.text() : former_id)));
   log_.forget_database();
   note_unlogged_write();
+  on_change();
 }
 
 void LogHistory::drop_lineage() {

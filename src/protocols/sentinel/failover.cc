@@ -365,8 +365,10 @@ void reconfigure(Group& group, const Peer& chosen, Step& step) {
                  step);
     ++moving;
   });
-  // If the new primary has died, too, end this failover at once, so that the next can start.
-  const bool is_cut_short = missing > 0 && (is_late || chosen.is_down());
+  // If the new primary has died or restarted, end this failover at once, so that the next can
+  // start.
+  const bool is_cut_short =
+      missing > 0 && (is_late || chosen.is_down() || chosen.met_at > group.failover.since);
   if (missing > 0 && !is_cut_short) return;
   if (is_cut_short) step.announce(Level::warning, "+failover-end-for-timeout", group);
   step.announce(Level::warning, "+failover-end", group);

@@ -164,6 +164,8 @@ Identity identity_of(const Group& group, const Peer& peer, const Step& step) {
       step.self.names.has_address(peer.address.host, peer.commands.remote_host(), peer.met_at);
   if (is_restored(peer)) return is_confirmed ? Identity::member : Identity::unknown;
   if (!may_tell && find_fork(group, peer)) return Identity::unknown;
+  // A replica may have followed these data since its last INFO, as it does after a restore.
+  if (has_left_group(group, peer) && awaits_witness(group, peer, step.now)) return peer.identity;
   const bool is_kin = is_related(group, peer);
   if (!is_kin && is_foreign(group, peer)) return Identity::stranger;
   if (awaits_witness(group, peer, step.now)) return Identity::unknown;

@@ -95,7 +95,8 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
   const Duration info_age =
       group.primary.is_down() ? 5 * std::min<Duration>(periods.info, 1s) : 3 * periods.info;
   return step.now - replica.info_at <= info_age && replica.info->priority != 0 &&
-         replica.info->link_down <= link_down && holds_data(*replica.info);
+         (replica.info->link_down <= link_down || outdoes(replica, group.primary)) &&
+         holds_data(*replica.info);
 }
 
 // What the group's primary had when it last served, as far as we know. It has no line if the
