@@ -223,6 +223,7 @@ def test_a_node_that_cannot_save_keeps_its_data_until_it_is_told_not_to_save(nod
     gone.mkdir()
     node.call("CONFIG", "SET", "dir", str(gone))
     gone.rmdir()
+    node.call("CONFIG", "SET", "save", "3600 1")
     node.call("REPLICAOF", primary.host, primary.port)
     wait_until(lambda: "cannot save them" in node.info("replication").get("master_sync_error", ""),
                "it gives the reason", 30)
