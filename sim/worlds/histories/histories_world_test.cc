@@ -48,6 +48,17 @@ TEST(HistoriesWorld, a_declared_restore_prevails_over_newer_copies) {
   expect_to_hold("quorum-restores", "write,stop-all,restore-plain-b");
 }
 
+TEST(HistoriesWorld, no_election_overtakes_a_restore) {
+  expect_to_hold("quorum-restores", "write,crash-all,restore-b,start-c");
+  expect_to_hold("quorum-restores", "write,crash-all,restore-a,absence");
+  expect_to_hold("sentinel-restores", "crash-a,restore-plain-a,crash-a");
+}
+
+TEST(HistoriesWorld, the_newest_copy_leads_after_all_servers_have_restarted) {
+  expect_to_hold("leases-mixed-loads", "write,crash-all,start-slow-a,start-slow-c");
+  expect_to_hold("leases-mixed-loads", "write,crash-b,failover,crash-all");
+}
+
 TEST(HistoriesWorld, a_search_that_runs_out_of_time_does_not_claim_its_depth) {
   EXPECT_EQ(search({}, 3, 0s).depth, 0U);
 }

@@ -342,8 +342,8 @@ bool Voter::follows_us(const Answer& answer) const {
 // Whether this node may start an election without having been ordered to. It must not displace
 // another leader.
 bool Voter::may_start(Instant now) const {
-  if (now < listens_until_) return false;
   if (now < awaits_restore_until_) return false;
+  if (now < listens_until_) return false;
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_.all()) {
     const Answer* const its = peers_.recent_answer(voter, now);
