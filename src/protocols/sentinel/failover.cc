@@ -17,6 +17,7 @@
 namespace banyan::sentinel {
 namespace {
 
+using Next = HandoverVerdict::Next;
 using State = Failover::State;
 constexpr Duration kFreshInfoWait = 200ms;  // for offsets as they are at the election
 constexpr Duration kPromotionPoll = 100ms, kPromotionRush = 200ms;
@@ -230,7 +231,6 @@ void force_promotion(Group& group, const Peer& chosen, Bytes reason, Step& step)
 
 // Returns whether the handover of a plain failover is still awaited.
 bool follow_handover(Group& group, const Peer& chosen, Step& step) {
-  using Next = HandoverVerdict::Next;
   const auto [next, reason] = judge_handover(group, chosen, step.now);
   switch (next) {
     case Next::wait:
