@@ -83,7 +83,8 @@ def test_replicas_that_cannot_lead_save_their_data_and_follow(nodes: Nodes):
     primary, *replicas = group.data
     primary.kill()
     primary.start()
-    assert primary.call("SET", "new", 1) == "OK", "nobody could take its place"
+    wait_until(lambda: primary.call("SET", "new", 1), "it has asked its members")
+    assert "holds newer data" not in primary.log(), "nobody could take its place"
     for replica in replicas:
         wait_saved(replica, "key99")
         assert "keeps its data" in replica.log()
