@@ -31,6 +31,10 @@ void Guardian::on_loaded(const Restored& restored) {
 
 void Guardian::start(bool is_primary) {
   has_started_ = true;
+  if (is_restored_ && node_.settings().replication.needs_quorum())
+    node_.logger().warning(
+        "This voter has restored data. Unless the group has a leader, it will lead when the other "
+        "voters have started, and they will copy its data.");
   if (node_.settings().replication.needs_quorum()) return;  // the voters decide which data count
   const bool has_history = origin_ != Restored::Origin::salvage;
   core_.start(has_history ? node_.log_history().describe_alone() : quorum::History(), is_primary,

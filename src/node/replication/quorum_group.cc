@@ -242,15 +242,6 @@ void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question, 
   if (links_.is_silent())
     return answer(client,
                   [](resp::ReplyWriter& reply) { reply.error(dispatch::disk_is_silent()); });
-  // A voter finds its own name by a question without a name, so that question gets its answer.
-  const auto* const asked = std::get_if<quorum_mode::StateAsked>(&question);
-  const bool is_rivals = asked != nullptr
-                             ? !leads() && asked->asker.value_or("-") != "-"
-                             : std::holds_alternative<quorum_mode::PromiseAsked>(question);
-  if (core_->is_restoring() && is_rivals)
-    return answer(client, [](resp::ReplyWriter& reply) {
-      reply.error(Error(Errc::custom, std::string(kVoterRestores)));
-    });
   const std::uint64_t token = ++last_token_;
   clients_.emplace(token, Asker{client, is_short});
   std::visit(overloaded{
@@ -275,7 +266,8 @@ void QuorumGroup::reply(const quorum_mode::Reply& action) {
   if (ours.is_foreign) now.is_sure = false;
   now.has_slots = has_slots_ && has_slots_();
   if (found->second.is_short) now.roster.reset();
-  answer(found->second.client, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
+  answer(found->second.client, [now, action, id = node_.run_id()](resp::ReplyWriter& reply) {
+    if (action.tells_restore) return reply.error(Error(Errc::custom, std::string(kVoterRestores)));
     write_voter_answer(reply, id, now);
   });
   clients_.erase(found);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/overloaded.h"
 
 namespace banyan::quorum_mode {
 
@@ -68,12 +69,7 @@ void Voter::pass_time(const Data& data, Instant now) {
     listens_until_ = now + kListen;
   now_ = now;
   const bool has_leaders_data = number(data.leader) > 0 && data.rank.epoch >= data.leader;
-  if (has_leaders_data || certain_ > 0) {
-    had_leader_ = true;
-    is_restoring_ = false;
-    restorer_.clear();
-    awaits_restore_until_ = {};
-  }
+  if (has_leaders_data || certain_ > 0) restore_.on_running();
   if (data.is_foreign && state_ != State::leading) is_sure_ = false;
 }
 
@@ -84,7 +80,24 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
   const auto earlier_actions = std::ssize(out);
 #endif
   pass_time(data, now);
-  std::visit([&](const auto& e) { handle(e, data, now, out); }, event);
+  const bool had_waited = restore_.waits(now);
+  std::visit(overloaded{
+                 [&](const DataRestored&) {
+                   restore_.begin_own();
+                   is_sure_ = false;
+                 },
+                 [&](const RestoreHeard& e) {
+                   if (state_ != State::leading) restore_.hear_restorer(e.voter, self_, now);
+                   if (had_waited || !restore_.waits(now)) return;
+                   out.emplace_back(
+                       LogLine{LogLevel::warning,
+                               "The voter " + e.voter +
+                                   " is restoring a backup, so this voter waits for it to lead."});
+                   yield_turn(now, out);
+                 },
+                 [&](const auto& e) { handle(e, data, now, out); },
+             },
+             event);
   // An epoch is promised to only one candidate, and every new promise is persisted.
   DCHECK(promise_ == promised || promise_.epoch > promised.epoch);
   DCHECK(promise_ == promised ||
@@ -165,7 +178,7 @@ bool Voter::is_adrift(Instant now) const {
 
 void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& out) {
   if (state_ != State::following) return;
-  if (now < awaits_restore_until_) return handle(LeadWanted{}, data, now, out);
+  if (restore_.waits(now)) return handle(LeadWanted{}, data, now, out);
   if (!electorate_.knows(self_)) {
     out.emplace_back(LogLine{LogLevel::warning,
                              "This node cannot lead: its address is not in repl-voters, or it has "
@@ -180,34 +193,11 @@ void Voter::handle(const LeadWanted&, const Data&, Instant, Actions&) { wants_to
 
 void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) {
   takeover_until_ = {};
-  is_restoring_ = false;
+  restore_.end_own();
   give_up(out);
 }
 
 void Voter::handle(const LeadCancelled&, const Data&, Instant, Actions&) { wants_to_lead_ = false; }
-
-void Voter::handle(const DataRestored&, const Data&, Instant, Actions& out) {
-  is_restoring_ = true;
-  is_sure_ = false;
-  out.emplace_back(
-      LogLine{LogLevel::warning,
-              "This voter has restored data. Unless the group has a leader, it will "
-              "lead when the other voters have started, and they will copy its data."});
-}
-
-// A group that is running does not wait, because that voter will only catch up with it.
-void Voter::handle(const RestoreHeard& event, const Data&, Instant now, Actions& out) {
-  if (had_leader_ || state_ == State::leading || (is_restoring_ && self_ <= event.voter)) return;
-  is_restoring_ = false;
-  if (now >= awaits_restore_until_)
-    out.emplace_back(LogLine{
-        LogLevel::warning,
-        fmt::format("The voter {} is restoring a backup, so this voter waits for it to lead.",
-                    event.voter)});
-  restorer_ = event.voter;
-  awaits_restore_until_ = now + kAbandoned;
-  if (state_ != State::following) yield_turn(now, out);
-}
 
 void Voter::give_up(Actions& out) {
   wants_to_lead_ = has_stepped_down_ = false;
@@ -260,8 +250,8 @@ void Voter::ask(const Data& data, Instant now, Actions& out) {
 }
 
 void Voter::handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out) {
-  if (now < awaits_restore_until_ && event.wanted.candidate != restorer_)
-    return void(out.emplace_back(Reply{event.token, answer(data)}));
+  if (restore_.bars(event.wanted.candidate, now))
+    return void(out.emplace_back(Reply{event.token, answer(data), restore_.is_own()}));
   const Roster known = electorate_.roster();
   const bool is_admitted = admits(event.wanted, event.roster, false, out);
   if (is_admitted) seen_ = std::max(seen_, event.wanted.epoch);
@@ -285,15 +275,17 @@ void Voter::handle(const StateAsked& event, const Data& data, Instant now, Actio
   if (!event.asker) peers_.note_nameless_question(now);
   if (event.asker && event.asker != self_ && electorate_.knows(*event.asker))
     peers_.all()[*event.asker].asked_at = now;
-  out.emplace_back(Reply{event.token, answer(data)});
+  // A voter finds its own name by a question without a name, so that question gets its answer.
+  const bool tells_restore = restore_.is_own() && state_ != State::leading && event.asker &&
+                             electorate_.knows(*event.asker);
+  out.emplace_back(Reply{event.token, answer(data), tells_restore});
 }
 
 void Voter::handle(const Answered& event, const Data& data, Instant now, Actions& out) {
   if (!electorate_.knows(event.voter) || event.voter == self_) return;
   const std::optional<Roster>& roster = event.answer.roster;
   if (roster && electorate_.is_other_group(*roster)) return void(peers_.all().erase(event.voter));
-  if (event.voter == restorer_ && event.answer.promised.candidate != restorer_)
-    awaits_restore_until_ = {};
+  restore_.hear_vote(event.voter, event.answer.promised.candidate);
   Peer& peer = peers_.note_answer(event.voter, event.answer, now);
   // The voter has started with the files of another voter, which may lack writes that it has
   // confirmed.
@@ -342,7 +334,7 @@ bool Voter::follows_us(const Answer& answer) const {
 // Whether this node may start an election without having been ordered to. It must not displace
 // another leader.
 bool Voter::may_start(Instant now) const {
-  if (now < awaits_restore_until_) return false;
+  if (restore_.waits(now)) return false;
   if (now < listens_until_) return false;
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_.all()) {
@@ -364,7 +356,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   CHECK(state_ == State::asking);
   DCHECK(std::ranges::all_of(votes_, [&](const auto& v) { return v.second.promised == promise_; }));
   // At the start of a group, a voter that has not answered yet may be restoring a backup.
-  if (!had_leader_ && data.awaits_answers && now - stood_at_ < kAnnounce) return;
+  if (!restore_.has_run() && data.awaits_answers && now - stood_at_ < kAnnounce) return;
   std::size_t given = 0, sure = 0, missing = 0;
   for (const std::string& voter : voters()) {
     const auto vote = votes_.find(voter);
@@ -376,7 +368,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   const bool is_elected = is_voter() && (sure >= majority() || has_all);
   elected_by_ = is_elected ? voters() : forced_voters(now);
   if (elected_by_.empty()) return;
-  if (is_restoring_) return lead(now, out);
+  if (restore_.is_own()) return lead(now, out);
   if (!is_elected || sure < majority())
     out.emplace_back(LogLine{LogLevel::notice,
                              "No majority of the voters is sure to have all confirmed writes, so "
@@ -435,8 +427,7 @@ void Voter::handle(const LeaderHeard& event, const Data& data, Instant now, Acti
   if (is_admitted && event.leader.epoch >= promise_.epoch &&
       event.leader.epoch >= data.rank.epoch) {
     leader_heard_at_ = now;
-    is_restoring_ = false;
-    awaits_restore_until_ = event.leader.candidate == restorer_ ? now + kAbandoned : Instant{};
+    restore_.hear_leader(event.leader.candidate, now);
     if (state_ != State::following || wants_to_lead_) give_up(out);
     if (!is_sure_ && (!complete_from_ || complete_from_->epoch != event.leader.epoch))
       complete_from_ = Rank{event.leader.epoch, event.end};

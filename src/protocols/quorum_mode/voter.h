@@ -31,10 +31,7 @@
 //              The operator can *force* a list without the voters that are gone, either by making
 //              it the wish of all voters that it names, or by ordering a *takeover*. After a
 //              takeover, the list consists of the voters that answered.
-//              The operator can also *restore* a stopped group from a backup on one voter. That
-//              voter leads without fetching, which gives up all writes that the backup lacks. It
-//              answers no candidate until its marker is certain, and the others vote for no one
-//              else until they have its data. Of several restored voters, the lowest name counts.
+//              A restore (restore_watch.h) gives up certain writes on purpose.
 // Threads      None.
 // Failure      tick() repeats messages that were lost. A voter that cannot persist its promise does
 //              not give it, because later actions wait for Persist.
@@ -57,6 +54,7 @@
 #include "base/time.h"
 #include "protocols/quorum_mode/electorate.h"
 #include "protocols/quorum_mode/peers.h"
+#include "protocols/quorum_mode/restore_watch.h"
 
 namespace banyan::quorum_mode {
 
@@ -144,6 +142,7 @@ struct LeaveLeader {};
 struct Reply {
   std::uint64_t token = 0;
   Answer answer;
+  bool tells_restore = false;  // instead of the answer, which causes RestoreHeard there
 };
 struct AskPromise {
   std::vector<std::string> voters;
@@ -221,7 +220,6 @@ class Voter {
   State state() const { return state_; }
   const Promise& promise() const { return promise_; }
   bool is_sure() const { return is_sure_; }
-  bool is_restoring() const { return is_restoring_; }
   const std::string& self() const { return self_; }
   bool is_voter() const { return electorate_.has(self_); }
   // Whether only this node's own settings name it as a voter, while the others have a roster
@@ -262,8 +260,6 @@ class Voter {
   void handle(const StateAsked& event, const Data& data, Instant now, Actions& out);
   void handle(const Answered& event, const Data& data, Instant now, Actions& out);
   void handle(const CannotVote& event, const Data& data, Instant now, Actions& out);
-  void handle(const DataRestored& event, const Data& data, Instant now, Actions& out);
-  void handle(const RestoreHeard& event, const Data& data, Instant now, Actions& out);
   void handle(const MarkerWritten& event, const Data& data, Instant now, Actions& out);
   void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
   void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
@@ -312,10 +308,7 @@ class Voter {
   bool is_sure_;
   bool wants_to_lead_ = false;
   bool has_stepped_down_ = false;
-  bool is_restoring_ = false;
-  bool had_leader_ = false;  // it has had a leader's data since its start
-  std::string restorer_;     // the other voter whose restore this one waits for
-  Instant awaits_restore_until_{};
+  RestoreWatch restore_;
   std::optional<Instant> now_{};  // the time of the last call
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};

@@ -25,6 +25,9 @@ struct VoterTest : testing::Test {
       if (const auto* const found = std::get_if<Action>(&action)) return found;
     return nullptr;
   }
+  bool tells_restore() {
+    return find<Reply>(after(PromiseAsked{1, {Epoch{9}, "c"}}))->tells_restore;
+  }
   void lead() {
     after(LeadOrdered{});
     const Actions led = after(Answered{"b", {.promised = voter.promise(), .is_sure = true}});
@@ -52,16 +55,15 @@ TEST_F(VoterTest, a_restored_voter_leads_without_the_later_data_of_the_others) {
   EXPECT_NE(find<Lead>(after(Answered{"c", later})), nullptr);
   data.rank = {voter.promise().epoch, 10};
   after(MarkerWritten{10});
-  EXPECT_TRUE(voter.is_restoring()) << "no other voter has its data yet";
+  EXPECT_TRUE(tells_restore()) << "no other voter has its data yet";
   after(Confirmed{"b", 10});
-  after(DataChanged{});
-  EXPECT_FALSE(voter.is_restoring());
+  EXPECT_FALSE(tells_restore());
 }
 
 TEST_F(VoterTest, a_restore_ends_if_the_group_has_a_leader) {
   after(DataRestored{});
   EXPECT_NE(find<Follow>(after(LeaderHeard{1, {Epoch{3}, "b"}})), nullptr);
-  EXPECT_FALSE(voter.is_restoring());
+  EXPECT_FALSE(tells_restore());
 }
 
 TEST_F(VoterTest, a_voter_that_has_just_started_waits_for_a_restore) {
@@ -72,7 +74,7 @@ TEST_F(VoterTest, a_voter_that_has_just_started_waits_for_a_restore) {
   EXPECT_EQ(voter.promise().candidate, "c");
   after(LeaderHeard{3, {Epoch{3}, "c"}});
   EXPECT_EQ(find<AskPromise>(after(LeadOrdered{})), nullptr) << "it has not copied the data yet";
-  now += Voter::kAbandoned;
+  now += RestoreWatch::kSilenceMax;
   lead();
 }
 
