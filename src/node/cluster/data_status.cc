@@ -23,7 +23,7 @@ cluster::DataSeen DataStatus::look() {
     // In quorum mode the voters of the shard decide whose data count.
     seen.is_behind = node.policy().standing == dispatch::Standing::behind &&
                      !node.settings().replication.needs_quorum();
-    for (const auto& [address, history] : replication.guardian().successors())
+    for (const auto& [address, history] : node.replication().guardian().successors())
       for (const auto& [id, other] : member_.state().nodes)
         if (other.address.host == address.host &&
             other.address.client_port(node.settings().tls.replication) == address.port)

@@ -16,7 +16,6 @@ constexpr Duration kSaveRetryPause = 5s;  // after a save that failed
 Persistence::Persistence(Node& node)
     : node_(node),
       directory_(node.env().files(), node.settings().persistence),
-      locks_(node),
       delay_(node.env().main_loop(), node.settings().persistence.key_load_delay) {}
 
 DataLoader::Options Persistence::loader_options() const {
@@ -33,13 +32,14 @@ Result<> Persistence::start_loading() {
   CHECK(loader_ == nullptr && !is_loading());
   stats_ = {.started = node_.main_worker().loop().now()};
   directory_.open();
+  const FileLocks& locks = node_.snapshots().locks();
   choice_ = std::make_unique<DataChoice>(node_, directory_, node_.snapshots().path(),
-                                         locks_.may_use_aof());
+                                         locks.may_use_aof());
   TRY(const DataSource source, choice_->begin());
   if (source != DataSource::nothing) return open(source);
   choice_.reset();
   TRY_DO(directory_.end_restore());
-  const std::string& inherited = locks_.inherited_snapshot();
+  const std::string& inherited = locks.inherited_snapshot();
   if (inherited.empty() || !node_.env().files().exists(inherited)) return {};
   choice_ = std::make_unique<DataChoice>(node_, directory_, inherited, false);
   on_new_data();

@@ -13,7 +13,6 @@
 #include "node/storage/data_choice.h"
 #include "node/storage/data_directory.h"
 #include "node/storage/data_loader.h"
-#include "node/storage/file_locks.h"
 #include "node/storage/key_delay.h"
 
 namespace banyan::node {
@@ -34,7 +33,6 @@ class Persistence {
   Result<> reload_aof();
 
   DataDirectory& directory() { return directory_; }
-  FileLocks& locks() { return locks_; }
 
   void tick();
   // The node has taken over data that its snapshot lacks, and must not wait for a save point.
@@ -59,7 +57,6 @@ class Persistence {
 
   Node& node_;
   DataDirectory directory_;
-  FileLocks locks_;
   std::unique_ptr<DataChoice> choice_;  // until the data are loaded
   std::unique_ptr<AofLoader> aof_;
   std::unique_ptr<DataLoader> loader_;

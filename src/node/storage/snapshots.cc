@@ -5,7 +5,6 @@
 #include "node/clients/all_workers.h"
 #include "node/clients/pause.h"
 #include "node/node.h"
-#include "node/storage/persistence.h"
 
 namespace banyan::node {
 
@@ -201,13 +200,13 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
 
 // The path of a save depends on the lock that the node gets, so `file` does not name it.
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(Base file) {
-  if (node_.persistence().is_loading()) return fail("this server has not loaded all its data yet");
   if (is_torn_ && kind_ != Kind::copy)
     return fail(
         "this replica has applied only part of a transaction, and cannot save until it has "
         "completed a full synchronisation");
   if (kind_ == Kind::save) {
-    TRY_DO(node_.persistence().locks().before_save());
+    if (node_.policy().loading) return fail("this server has not loaded all its data yet");
+    TRY_DO(locks_.before_save());
     file.path = saved_path_ = path();
   }
   const config::Persistence& s = node_.settings().persistence;

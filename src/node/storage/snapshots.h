@@ -12,6 +12,7 @@
 #include <string>
 
 #include "data/persist/rdb_file.h"
+#include "node/storage/file_locks.h"
 #include "node/storage/rdb_walk.h"
 
 namespace banyan::node {
@@ -97,6 +98,7 @@ class Snapshots {
 
   // Runs a slice of the walk; true if it could continue at once.
   bool step();
+  FileLocks& locks() { return locks_; }
   std::string path() const;
   // The path of the last saved file: the settings may have changed since.
   const std::string& saved_path() const { return saved_path_; }
@@ -117,6 +119,7 @@ class Snapshots {
   Result<> write_now(const Base& file);
 
   Node& node_;
+  FileLocks locks_{node_};
   std::unique_ptr<RdbWalk> walk_;
   std::unique_ptr<FileTarget> file_;
   Kind kind_ = Kind::save;  // what is being written, or was last

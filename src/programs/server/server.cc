@@ -260,7 +260,7 @@ Result<> Server::start() {
   TRY_DO(moved);
   TRY_DO(logs);
   TRY_DO(on_phase_(Phase::starting));
-  if (!sentinel_) TRY_DO(persistence_.locks().start());
+  if (!sentinel_) TRY_DO(snapshots_->locks().start());
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
   if (const Result<> configured = load_certificates(settings()); !configured)
     return fail(fmt::format("Cannot set up TLS. {}", configured.error().text()));

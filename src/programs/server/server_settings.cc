@@ -123,7 +123,7 @@ void Server::add_network_hooks() {
 void Server::add_file_hooks() {
   config_.on_change({"dir", "dbfilename", "save", "appendonly", "port"},
                     [this](Settings& settings) {
-                      return sentinel_ ? Result<>() : persistence_.locks().on_settings(settings);
+                      return sentinel_ ? Result<>() : snapshots_->locks().on_settings(settings);
                     });
   config_.on_change({"dir"},
                     [this](Settings& settings) { return change_directory(*this, settings); });
