@@ -5,6 +5,7 @@
 #include "node/info.h"
 #include "node/replication/quorum_group.h"
 #include "node/replication/replication.h"
+#include "node/storage/persistence.h"
 
 namespace banyan::node {
 
@@ -111,7 +112,6 @@ std::string standing_lines(Replication& replication, Instant now) {
   std::string out = fmt::format("primary_started_empty:{:d}\r\nprimary_tenure:{}\r\n",
                                 replication.upstream().link().safekeeping().began_empty(),
                                 to_string(replication.guardian().tenure()));
-  if (replication.guardian().is_restored()) out += "primary_restored:1\r\n";
   if (const std::string& awaited = replication.guardian().awaited(); !awaited.empty())
     out += fmt::format("primary_waits_for_loading:{}\r\n", awaited);
   if (replication.lease().is_behind()) out += "primary_is_behind:1\r\n";
@@ -142,6 +142,8 @@ std::string replication_info(Node& node) {
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
   out += standing_lines(node.replication(), now);
+  if (node.replication().guardian().is_restored() || node.persistence().directory().is_restoring())
+    out += "primary_restored:1\r\n";
   out += "repl_history:" + node.log_history().describe().text() + "\r\n";
   const bool active = figures.window.active;
   const std::vector<std::string>& dropped = replication.dropped_writes().files();
