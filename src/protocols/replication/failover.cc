@@ -63,7 +63,8 @@ Result<> Failover::begin(const Request& request, bool is_primary, const View& no
   wanted_.reset();
   is_paused_ = was_asked_ = false;
   deadline_ = request.timeout ? now + *request.timeout : Instant::max();
-  pause_at_ = now + kApproachMax;
+  // A replica that lags under load catches up only in the pause, which must begin in time.
+  pause_at_ = now + std::min<Duration>(kApproachMax, (deadline_ - now) / 2);
   pause_when_near(node, now, out);
   return {};
 }

@@ -112,6 +112,11 @@ TEST_F(FailoverTest, holds_no_writers_while_all_replicas_are_far_behind) {
   EXPECT_EQ(begin({}), "");
   after(Failover::kApproachMax);
   EXPECT_TRUE(find<PauseWrites>()) << "they come no nearer";
+  after(Abort{});
+
+  EXPECT_EQ(begin({.timeout = 4s}), "");
+  after(2s);
+  EXPECT_TRUE(find<PauseWrites>()) << "half of the time is left for them to catch up";
 }
 
 TEST_F(FailoverTest, keeps_replicas_alive_while_it_waits) {
