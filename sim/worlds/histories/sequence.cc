@@ -69,7 +69,8 @@ void Sequence::act(const Event& event) {
       is_ordered_ = false;
       return group_.finish_loads();
     case Kind::failover:
-      return fail_over();
+    case Kind::force:
+      return fail_over(event.kind == Kind::force);
     case Kind::snapshot_all:
       for (std::size_t each = 0; each < kServers; ++each) save(each);
       return;
@@ -227,9 +228,11 @@ void Sequence::promote(std::size_t server) {
   is_chosen_.at(server) = true;
 }
 
-void Sequence::fail_over() {
+void Sequence::fail_over(bool is_forced) {
   if (group_.mode() != Mode::cluster) {
-    const bool has_begun = group_.call_sentinel({"SENTINEL", "FAILOVER", "g"}).text == "OK";
+    Deployment::Words words{"SENTINEL", "FAILOVER", "g"};
+    if (is_forced) words.emplace_back("FORCE");
+    const bool has_begun = group_.call_sentinel(words).text == "OK";
     is_ordered_ |= has_begun && group_.mode() != Mode::quorum;
     return;
   }

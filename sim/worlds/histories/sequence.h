@@ -46,7 +46,7 @@ class Sequence {
                                    std::optional<std::size_t> server = {});
   void write_promptly(const Copies& copies);
   void promote(std::size_t server);
-  void fail_over();
+  void fail_over(bool is_forced);
   void save(std::size_t server);
   void stop(std::size_t server);
   void stop_all();

@@ -15,14 +15,13 @@ namespace {
 constexpr auto kModeNames = std::to_array<Bytes>({"sentinel", "leases", "cluster", "quorum"});
 constexpr auto kStorageNames = std::to_array<Bytes>({"snapshots", "aof", "mixed"});
 constexpr auto kTopicNames = std::to_array<Bytes>({"roles", "files", "loads", "restores", "slots"});
-constexpr auto kEventNames =
-    std::to_array<Bytes>({"write",        "absence",           "failover",   "flush",
-                          "snapshot-all", "rewrite-all",       "stop-all",   "crash-all",
-                          "restart-all",  "switch-all",        "blackout",   "move",
-                          "move-by-keys", "move-and-blackout", "snapshot",   "stop",
-                          "crash",        "promote",           "start",      "start-empty",
-                          "start-older",  "start-original",    "start-slow", "restore",
-                          "restore-plain"});
+constexpr auto kEventNames = std::to_array<Bytes>(
+    {"write",        "absence",     "failover",       "force",        "flush",
+     "snapshot-all", "rewrite-all", "stop-all",       "crash-all",    "restart-all",
+     "switch-all",   "blackout",    "move",           "move-by-keys", "move-and-blackout",
+     "snapshot",     "stop",        "crash",          "promote",      "start",
+     "start-empty",  "start-older", "start-original", "start-slow",   "restore",
+     "restore-plain"});
 static_assert(kEventNames.size() == std::to_underlying(Event::Kind::restore_plain) + 1U);
 
 // Removes the first word of `text` if it is one of `names`.
@@ -40,8 +39,8 @@ std::vector<Event::Kind> kinds_of(Topic topic) {
   using enum Event::Kind;
   switch (topic) {
     case Topic::roles:
-      return {write,   absence, failover,    snapshot,    stop,          crash,
-              promote, start,   start_empty, start_older, start_original};
+      return {write, absence, failover, force,       snapshot,    stop,
+              crash, promote, start,    start_empty, start_older, start_original};
     case Topic::files:
       return {write,       failover,   flush,    snapshot_all, rewrite_all,
               restart_all, switch_all, blackout, crash,        start};

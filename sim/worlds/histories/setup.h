@@ -24,6 +24,7 @@ struct Event {
     write,
     absence,  // longer than any timeout; slow loads end with it
     failover,
+    force,  // SENTINEL FAILOVER with FORCE
     flush,
     snapshot_all,
     rewrite_all,
