@@ -34,6 +34,7 @@ bool Sequence::is_possible(const Event& event) {
   if (event.has_server() && group_.is_up(event.server) == event.is_start()) return false;
   if (event.kind == Kind::flush) return !has_flushed_;
   if (event.kind == Kind::switch_all) return group_.mode() != Mode::quorum;
+  if (event.kind == Kind::force) return group_.mode() != Mode::cluster;
   if (event.kind == Kind::promote) return !group_.leads(event.server);
   // The configuration file of a cluster node names no role.
   if (event.kind == Kind::start_original) return group_.mode() != Mode::cluster;
