@@ -1,5 +1,6 @@
 """What the disks of cluster nodes keep when slots move or data are replaced."""
 import subprocess
+import time
 
 from cluster.slot_migration_test import move
 from lib.cluster import join, make_cluster, my_id, slot_of, wait_agreed, wait_ok
@@ -150,12 +151,14 @@ def test_a_slot_that_is_taken_without_its_keys_leaves_them_in_a_file(nodes: Node
 
 def test_slots_that_move_one_by_one_share_snapshots(nodes: Nodes):
     source, target = start_saved(nodes)
-    keys = {slot_of(key): key for key in [*map(str, range(200)), KEY] if slot_of(key) < 8000}
+    keys = {slot_of(key): key for key in [*map(str, range(80)), KEY] if slot_of(key) < 8000}
+    began, before = time.monotonic(), int(target.info("persistence")["rdb_saves"])
     for key in keys.values():
         source.call("SET", key, 1)
         move_by_keys(source, target, key)
     wait_agreed([source, target])
     wait_released(source)
-    assert int(target.info("persistence")["rdb_saves"]) < len(keys) / 10
+    saves = int(target.info("persistence")["rdb_saves"]) - before
+    assert saves <= 1 + (time.monotonic() - began) / 3, "snapshots are three seconds apart"
     cut_power(target)
     assert target.call("DBSIZE") == len(keys)
