@@ -166,10 +166,10 @@ constexpr CommandSpec kPubsub[] = {
     {.name = "pubsub|shardnumsub", .summary = {}, .complexity = {}, .since = {}, .group = Group{13}, .arity = {-2}, .flags = Flag{400}},
 };
 constexpr CommandSpec kQuorum[] = {
-    {.name = "quorum|group", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {7}, .flags = Flag{1048872}},
-    {.name = "quorum|leads", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {5}, .flags = Flag{1048872}},
-    {.name = "quorum|promise", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{1048872}},
-    {.name = "quorum|state", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{1048872}},
+    {.name = "quorum|group", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {7}, .flags = Flag{1049000}},
+    {.name = "quorum|leads", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {5}, .flags = Flag{1049000}},
+    {.name = "quorum|promise", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{1049000}},
+    {.name = "quorum|state", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{1049000}},
 };
 constexpr CommandSpec kScript[] = {
     {.name = "script|debug", .summary = {}, .complexity = {}, .since = {}, .group = Group{14}, .arity = {3}, .flags = Flag{32}},
