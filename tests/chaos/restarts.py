@@ -8,6 +8,7 @@ from .deployment import any_group
 from .faults import Scene, lose_power, terminate
 from .member import Member, raise_errors
 from .operating import Operator
+from .patience import require
 from .returns import RETURNS
 from .story import Blow
 
@@ -48,9 +49,21 @@ def restart_twice_after_flush(operator: Operator) -> None:
     operator.set_on(servers, "save", "")
 
 
+def require_no_moved_keys(operator: Operator, primary: Member) -> None:
+    slots = map(operator.deployment.slots.of, operator.workload.tags)
+    has_keys = any(primary.call("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots
+                   if not shards.owns(primary, slot))
+    require(not has_keys and not list(primary.folder.glob("moved-keys-*")),
+            f"{primary} keeps a copy of keys that have moved")
+
+
 def lose_power_after_slot_move(operator: Operator) -> None:
+    """The power fails once the new owner has the only copy. Before that, the keys may end up in a
+    file of dropped writes, which the ledger does not read."""
     primaries = [operator.insist(group.primary) for group in operator.site.groups]
     shards.move_slots(operator, by_keys=operator.chance.random() < 0.3)
+    for primary in primaries:
+        operator.insist(partial(require_no_moved_keys, operator, primary))
     blow = Blow("power-loss", operator.site.nodes(), primaries, isolates=True)
     operator.story.blows.append(blow)
     operator.note("all nodes lose power")

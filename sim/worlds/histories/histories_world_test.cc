@@ -38,6 +38,7 @@ TEST(HistoriesWorld, a_restarted_primary_waits_for_a_replica_that_is_loading) {
 
 TEST(HistoriesWorld, saved_keys_survive_a_loss_of_power_after_their_slot_has_moved) {
   expect_to_hold("cluster-slots", "move-and-blackout");
+  expect_to_hold("cluster-slots", "move,absence,blackout");
   expect_to_hold("cluster-slots", "move,crash-x");
   expect_to_hold("cluster-slots", "move-by-keys,blackout");
 }

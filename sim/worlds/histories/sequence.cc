@@ -67,6 +67,7 @@ void Sequence::act(const Event& event) {
     case Kind::absence:
       run_for(kAbsence);
       is_recent_ = {};
+      moved_ = 0;
       is_ordered_ = false;
       return group_.finish_loads();
     case Kind::failover:
@@ -90,8 +91,10 @@ void Sequence::act(const Event& event) {
       return start_all();
     case Kind::move:
     case Kind::move_by_keys:
+      moved_ = owed_;
       return group_.move_slot(event.kind == Kind::move_by_keys);
     case Kind::move_and_blackout:
+      moved_ = owed_;
       group_.move_slot(false);
       [[fallthrough]];
     case Kind::blackout:
@@ -140,6 +143,9 @@ void Sequence::stop_all() {
 }
 
 void Sequence::cut_power(std::size_t first, std::size_t end) {
+  // A slot stays with its new owner even if that has not saved the keys yet. The former owner then
+  // reports them in a file (docs/protocols/cluster.md, "Moved keys and the disk").
+  overruled_ |= moved_;
   strike([&] {
     for (std::size_t each = first; each < end; ++each)
       group_.world().crash(group_.node(each), CrashKind::power_cut);
@@ -326,9 +332,9 @@ std::string Sequence::text() const {
 }
 
 std::string Sequence::describe_state() {
-  std::string text =
-      fmt::format("{} {} {} {} {} {} {} {}", group_.describe_state(), owed_, overruled_, undone_,
-                  fmt::join(vouched_, ","), is_ordered_, has_flushed_, fmt::join(is_recent_, ","));
+  std::string text = fmt::format("{} {} {} {} {} {} {} {} {}", group_.describe_state(), owed_,
+                                 overruled_, undone_, fmt::join(vouched_, ","), is_ordered_,
+                                 has_flushed_, moved_, fmt::join(is_recent_, ","));
   // With slow loads, it matters which servers have started before a primary.
   for (std::size_t server = 0; server < kServers && group_.setup().topic == Topic::loads; ++server)
     for (std::size_t other = 0; other < kServers && group_.leads(server); ++other)

@@ -62,6 +62,7 @@ class Sequence {
   std::vector<Event> events_;
   unsigned writes_ = 1;
   Writes owed_ = 1, overruled_ = 0, undone_ = 0;
+  Writes moved_ = 0;  // to another shard, since the last absence
   Copies vouched_ = {1, 1, 1, 0};
   std::array<Instant, kHoldersMax> started_{};
   std::optional<std::size_t> restored_;  // the server of the latest restore

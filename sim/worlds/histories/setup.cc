@@ -49,8 +49,8 @@ std::vector<Event::Kind> kinds_of(Topic topic) {
     case Topic::restores:
       return {write, absence, stop_all, crash_all, blackout, crash, start, restore, restore_plain};
     case Topic::slots:
-      return {write,    failover, blackout, move, move_by_keys, move_and_blackout,
-              snapshot, crash,    start};
+      return {write,        absence,           failover, blackout, move,
+              move_by_keys, move_and_blackout, snapshot, crash,    start};
   }
   std::unreachable();
 }
