@@ -52,6 +52,7 @@ TEST(HistoriesWorld, a_declared_restore_prevails_over_newer_copies) {
 TEST(HistoriesWorld, no_election_overtakes_a_restore) {
   expect_to_hold("quorum-restores", "write,crash-all,restore-b,start-c");
   expect_to_hold("quorum-restores", "write,crash-all,restore-a,absence");
+  expect_to_hold("quorum-restores", "crash-a,write,stop-all,restore-a");
   expect_to_hold("sentinel-restores", "crash-a,restore-plain-a,crash-a");
 }
 

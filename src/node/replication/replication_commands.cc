@@ -5,6 +5,7 @@
 #include "node/clients/deferred.h"
 #include "node/families.h"
 #include "node/replication/replication.h"
+#include "node/storage/persistence.h"
 
 namespace banyan::node {
 
@@ -35,6 +36,10 @@ Result<> replicaof(Call& call) {
     const Worker::Inside inside(node.main_worker());
     if (node.replication().failover().core().is_on())
       return answer_error(client, "ERR REPLICAOF not allowed while failing over.");
+    // A Sentinel's primary may be a voter that only waits for this one. A leader announces itself.
+    if (primary && order == replication::Order::failover && node.replication().quorum().is_on() &&
+        node.persistence().directory().is_restoring())
+      return answer_error(client, "ERR REPLICAOF not allowed while this voter restores a backup.");
     node.main_worker().alone([&] {
       if (is_there(client))
         node.replication().follow(primary, fmt::format("requested by the client '{}'", user),
