@@ -96,6 +96,14 @@ def test_it_waits_with_the_files_of_a_version_that_stored_no_members(nodes: Node
     assert not writer.acknowledged
 
 
+def test_without_masterauth_it_asks_with_its_own_password(nodes: Nodes):
+    primary, replica, _ = lose_power(nodes, **NO_LEASES).data
+    launch_slowly(replica)
+    replica.call("CONFIG", "SET", "requirepass", "secret")
+    primary.start("--requirepass", "secret")
+    wait_until(lambda: f"may be newer ({replica.address})" in primary.log(), "the primary waits")
+
+
 def test_the_wait_ends_by_an_order_or_with_the_replica(nodes: Nodes):
     primary, replica, _ = lose_power(nodes, **NO_LEASES).data
     launch_slowly(replica)

@@ -44,8 +44,12 @@ class MemberSurvey::Link final : client::ConnectionHandler {
         client::ConnectionSettings{
             .connect = node_.connect_options(settings.tls.replication),
             .replies = {.depth_max = 2, .bulk_max = 1024UL * 1024, .items_max = 32}});
-    if (!settings.replication.primary_password.empty()) {
-      std::vector<Bytes> words{"AUTH", settings.replication.primary_password};
+    // A server that has never been a replica often lacks masterauth, but has the group's password.
+    const std::string& password = settings.replication.primary_password.empty()
+                                      ? settings.security.password
+                                      : settings.replication.primary_password;
+    if (!password.empty()) {
+      std::vector<Bytes> words{"AUTH", password};
       if (!settings.replication.primary_user.empty())
         words.insert(words.begin() + 1, settings.replication.primary_user);
       connection_->send(words, [](const resp::Value&) {});
