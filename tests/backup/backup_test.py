@@ -188,6 +188,10 @@ def test_a_restore_overwrites_nothing_unless_it_is_told_to(nodes: Nodes):
     other.stop()
     assert "append-only" in destination.fail("restore", "--dir", other.folder, "--replace")
 
+    named = nodes.banyan(dbfilename="shop.rdb", save=["3600", "1"])
+    named.stop()
+    assert "uses shop.rdb" in destination.fail("restore", "--dir", named.folder, "--replace")
+
     full = nodes.banyan(maxmemory=1)
     assert "OOM" in destination.fail("restore", "--into", url(full))
 

@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+
 #include "base/crc.h"
 #include "data/persist/restore_declaration.h"
 
@@ -43,6 +45,13 @@ DirectoryTarget::~DirectoryTarget() {
 Result<> DirectoryTarget::open(bool replaces) {
   TRY_DO(files_.make_directories(directory_));
   TRY(const std::vector<std::string> names, files_.list(directory_));
+  const auto other = std::ranges::find_if(
+      names, [](Bytes name) { return name.ends_with(".rdb.lock") && name != "dump.rdb.lock"; });
+  if (other != names.end())
+    return fail(fmt::format(
+        "{1}.lock shows that a server in {0} uses {1}, and would not load dump.rdb; restore into "
+        "another directory, and move both files here under the name of the server's dbfilename",
+        directory_, other->substr(0, other->rfind('.'))));
   for (const std::string& name : names) {
     if (name == "appendonlydir" || name.ends_with(".aof"))
       return fail(
