@@ -108,7 +108,10 @@ def test_the_fresh_snapshot_of_another_server_restores_a_group_after_a_shutdown(
 
 def test_a_shard_is_restored(nodes: Nodes):
     (primary, *_), (replica, *_) = make_cluster(nodes, cluster_node_timeout=15000, **DURABLE)
-    backup = back_up_and_spoil(primary)
+    source = nodes.banyan()
+    source.call("SET", "{a}foreign", 1)
+    backup = back_up_and_spoil(source)
+    primary.call("SET", KEY, "spoilt")
     nodes.wait_in_step(primary, replica)
     replica.stop()
     primary.kill()
@@ -117,6 +120,9 @@ def test_a_shard_is_restored(nodes: Nodes):
     replica.start().wait_link_up()
     wait_restored(primary)
     assert replica.client().pipeline([("READONLY",), ("GET", KEY)])[1] == b"good"
+    wait_saved(primary, "{a}foreign")
+    wait_until(lambda: primary.call("KEYS", "{a}*") == [], "the other shard's key is gone", 30)
+    assert b"-<-" not in primary.call("CLUSTER", "NODES")
 
 
 def spoilt_voters(nodes: Nodes) -> tuple[Voters, bytes]:

@@ -199,7 +199,9 @@ Result<> ClusterDriver::start() {
   // its place.
   if (state().nodes.size() == 1 && !node_.settings().replication.needs_quorum())
     node_.replication().follow(std::nullopt, "");
-  if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
+  if (is_primary())
+    claim_stray_keys(*this, slot_keys_, leftover_keys_,
+                     node_.replication().guardian().is_restored());
   if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
   saved_slots_.reset();
   tick();

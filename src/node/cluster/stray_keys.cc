@@ -21,20 +21,27 @@ Result<> keep_for(const cluster::Node& owner, cluster::Slot slot, Membership& me
 
 }  // namespace
 
-void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKeys& leftovers) {
+void claim_stray_keys(Membership& member, const SlotKeys& keys, LeftoverKeys& leftovers,
+                      bool is_restored) {
   using cluster::Slot;
   const cluster::State& state = member.state();
   Logger& logger = member.node().logger();
-  cluster::SlotSet unassigned;
+  cluster::SlotSet unassigned, outdated;
   for (Slot slot = 0; slot < cluster::kSlots; ++slot) {
     if (!keys.has(slot) || leftovers.has(slot)) continue;
     const cluster::Node* owner = state.owner(slot);
     if (owner == &state.self()) continue;
     if (owner == nullptr) {
       unassigned.add(slot);
-      continue;
+    } else if (is_restored) {  // a repair of the cluster must not prefer them to the owner's keys
+      outdated.add(slot);
+    } else {
+      CHECK(keep_for(*owner, slot, member));
     }
-    CHECK(keep_for(*owner, slot, member));
+  }
+  if (!outdated.empty()) {
+    leftovers.protect(outdated, {});
+    member.delete_keys(outdated);
   }
   if (unassigned.empty()) return;
   logger.notice("This node has keys in {} without an owner, and claims them.",
