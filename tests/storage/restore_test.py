@@ -1,9 +1,10 @@
 """A declared restore replaces the data of a server, and of its group in every mode."""
 import shutil
+import time
 
 from lib.cluster import make_cluster
 from lib.dropped import wait_saved
-from lib.nodes import Node, Nodes
+from lib.nodes import Node, Nodes, server_path
 from lib.wait import wait_until
 from quorum.quorum_test import Group as Voters
 from sentinel.lease_test import SWITCH, Group
@@ -62,10 +63,12 @@ def test_a_declaration_that_cannot_be_obeyed_stops_the_start(nodes: Nodes):
 
 
 def test_a_declaration_lapses_when_another_server_has_used_the_directory(nodes: Nodes):
-    node = nodes.banyan(appendonly="yes")
-    backup = back_up_and_spoil(node)
-    node.kill()
-    restore(node, backup, "1000000000000\n")
+    backup, declared_ms = back_up_and_spoil(nodes.banyan()), int(time.time() * 1000) - 1
+    node = nodes.redis(appendonly="yes")
+    node.call("SET", KEY, "spoilt")
+    node.stop()
+    restore(node, backup, f"{declared_ms}\n")
+    node.program = str(server_path())
     assert node.start().call("GET", KEY) == b"spoilt"
     assert "dump.rdb.restore is ignored" in node.log()
 

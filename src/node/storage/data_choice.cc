@@ -60,11 +60,14 @@ Result<DataSource> DataChoice::begin() {
 
 Result<DataSource> DataChoice::obey_declaration() {
   Files& files = node_.env().files();
+  // Redis records only the second, and may have written its base in that of the declaration.
+  const std::optional<UnixMs> base_saved =
+      base_head_.cut().transform([&](UnixMs cut) { return base_head_.cut_ms ? cut : cut + 999; });
   std::vector<std::string> declared;
   for (const std::string& path : {snapshot_, aof_}) {
     const std::string declaration = persist::declaration_of(path);
     if (path.empty() || !files.exists(declaration)) continue;
-    if (!persist::has_lapsed(files, path, std::max(snapshot_head_.cut(), base_head_.cut()))) {
+    if (!persist::has_lapsed(files, path, std::max(snapshot_head_.cut(), base_saved))) {
       declared.push_back(path);
       continue;
     }
