@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "base/take_until.h"
 #include "data/persist/aof_manifest.h"
+#include "data/persist/aof_record.h"
 #include "data/persist/rdb_head.h"
 
 namespace banyan::sim::histories {
@@ -26,6 +27,20 @@ Writes writes_in(Bytes text, Writes flushed) {
       found |= Writes{1} << *number;
   }
   return found;
+}
+
+// A loss of power may leave the name of a key in a record that is incomplete or ends in zeros.
+Bytes whole_records(Bytes increment) {
+  constexpr Bytes kLineEnd = "\r\n";
+  for (auto at = increment.find(persist::kAofRecordMark); at != Bytes::npos;
+       at = increment.find(persist::kAofRecordMark, at + 1)) {
+    const std::size_t end = increment.find(kLineEnd, at);
+    const auto line = persist::parse_aof_record_line(increment.substr(at, end - at));
+    if (end == Bytes::npos || !line) return increment.substr(0, at);
+    const Bytes commands = increment.substr(end + kLineEnd.size(), line->bytes);
+    if (commands.size() < line->bytes || commands.ends_with('\0')) return increment.substr(0, at);
+  }
+  return increment;
 }
 
 // The value of an auxiliary field, after the byte that gives its length or encoding.
@@ -56,7 +71,7 @@ std::string DataFiles::append_only_file() const {
   const auto manifest = persist::AofManifest::parse(read("appendonly.aof.manifest"));
   if (!manifest) return "";
   std::string text = manifest->base ? read(manifest->base->name) : "";
-  for (const persist::AofFile& file : manifest->increments) text += read(file.name);
+  for (const persist::AofFile& file : manifest->increments) text += whole_records(read(file.name));
   return text;
 }
 

@@ -61,6 +61,10 @@ TEST(HistoriesWorld, the_newest_copy_leads_after_all_servers_have_restarted) {
   expect_to_hold("leases-mixed-loads", "write,crash-b,failover,crash-all");
 }
 
+TEST(HistoriesWorld, a_torn_record_is_no_copy_of_a_write) {
+  expect_to_hold("cluster-mixed-loads", "write,crash-a,crash-all");
+}
+
 TEST(HistoriesWorld, a_search_that_runs_out_of_time_does_not_claim_its_depth) {
   EXPECT_EQ(search({}, 3, 0s).depth, 0U);
 }
