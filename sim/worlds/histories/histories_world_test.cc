@@ -66,7 +66,7 @@ TEST(HistoriesWorld, a_torn_record_is_no_copy_of_a_write) {
 }
 
 TEST(HistoriesWorld, a_search_that_runs_out_of_time_does_not_claim_its_depth) {
-  EXPECT_EQ(search({}, 3, 0s).depth, 0U);
+  EXPECT_EQ(histories::search({}, 3, 0s).depth, 0U);
 }
 
 }  // namespace
