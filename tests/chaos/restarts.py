@@ -79,7 +79,10 @@ def restore_group(operator: Operator) -> None:
     operator.workload.pause()
     operator.insist(partial(primary.call, "SAVE", timeout_s=10))
     backup = (primary.folder / "dump.rdb").read_bytes()
-    primary.call("FLUSHALL")
+    # The probes of /health take a replica without this key for one that has never had the data.
+    fixed = f"fixed:{{{group.resident_tag}}}"
+    kept = [("SET", fixed, value) for value in primary.call("MGET", fixed) if value]
+    raise_errors(primary.pipeline([("FLUSHALL",), *kept], timeout_s=10))
     primary.call("SET", f"after-the-backup:{{{group.resident_tag}}}", 1)
     operator.insist(partial(copies.require_equal_copies, deployment))
     terminate(deployment, replicas)
