@@ -1,4 +1,6 @@
 """A replica that has taken writes from clients is promoted."""
+import itertools
+
 from lib.aof import wait_rewritten
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
@@ -37,6 +39,24 @@ def test_its_snapshot_and_its_replicas_get_the_writes(nodes: Nodes):
     primary.follow(replica)
     assert primary.call("MGET", "copied", "local") == [b"1", b"1"]
     wait_until(lambda: b"local" in (replica.folder / "dump.rdb").read_bytes(), "it has saved", 30)
+
+
+def test_a_restart_before_the_promotion_does_not_hide_the_writes(nodes: Nodes):
+    for appendonly, starts_as_replica in itertools.product(("no", "yes"), (True, False)):
+        primary, replica = writable_replica(nodes, appendonly=appendonly)
+        wait_rewritten(replica)
+        replica.call("SET", "local", 1)
+        replica.call("CONFIG", "RESETSTAT")
+        replica.call("BGREWRITEAOF" if appendonly == "yes" else "SAVE")
+        wait_rewritten(replica)
+        replica.kill()
+        if starts_as_replica:
+            replica.start("--replicaof", "127.0.0.1", str(primary.port)).wait_link_up()
+            replica.call("REPLICAOF", "NO", "ONE")
+        else:
+            replica.start()
+        primary.follow(replica)
+        assert primary.call("MGET", "copied", "local") == [b"1", b"1"], (appendonly, starts_as_replica)
 
 
 def test_without_such_writes_the_former_primary_resumes(nodes: Nodes):

@@ -37,6 +37,7 @@ void RdbEncoder::begin(const RdbInfo& info) {
   if (!info.ancestry.empty()) aux(kAuxAncestry, info.ancestry);
   if (!info.last_write.empty()) aux(kAuxLastWrite, info.last_write);
   if (info.is_watched) aux_int(kAuxWatched, 1);
+  if (info.has_local_writes) aux_int(kAuxLocalWrites, 1);
   if (info.as_of_ms) aux_int(kAuxAsOfMs, *info.as_of_ms);
   aux_int("aof-base", info.is_aof_base ? 1 : 0);
   if (info.cut_ms == 0) return;

@@ -44,6 +44,8 @@ struct RdbInfo {
   std::string ancestry = {};    // of the history (log::Ancestry)
   std::string last_write = {};  // its position (log::Position); empty: not told
   bool is_watched = false;      // by Sentinels
+  // Clients have written to this replica, so the data differ from those of their position.
+  bool has_local_writes = false;
   // With replica-max-lag: the data have all that the primary had written by then.
   std::optional<UnixMs> as_of_ms = std::nullopt;
 };

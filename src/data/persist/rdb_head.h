@@ -22,6 +22,7 @@ inline constexpr Bytes kAuxLastWrite = "banyan-last-write";
 inline constexpr Bytes kAuxWatched = "banyan-watched";
 // The writer of the file stores the members of its group, if it has any, in a file of their own.
 inline constexpr Bytes kAuxStoresMembers = "banyan-stores-members";
+inline constexpr Bytes kAuxLocalWrites = "banyan-local-writes";
 inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
 inline constexpr Bytes kAuxRepaired = "banyan-repaired";  // by banyan-check: keys may be missing
 

@@ -198,7 +198,10 @@ void LogHistory::restore(const Restored& restored) {
   const config::Replication& settings = node_.settings().replication;
   if (!settings.primary_host.empty() || settings.needs_quorum()) return;
   leave_history();
-  history_.promote(fresh_id(), end);
+  if (restored.has_local_writes)
+    history_.adopt(fresh_id());  // no replica has these writes, so none may resume
+  else
+    history_.promote(fresh_id(), end);
   // Replicas that continue from here still have the keys that we left out: delete them there.
   for (const ExpiredKey& key : restored.expired)
     log_.append(

@@ -35,6 +35,7 @@ struct Restored {
   // write.
   std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
+  bool has_local_writes = false;  // see persist::RdbInfo
   // Only `saved` data are those of their position. The others begin a history and files of their
   // own.
   enum class Origin : std::uint8_t {

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "node/clients/all_workers.h"
 #include "node/clients/durability.h"
 #include "node/log/certain_replies.h"
@@ -74,6 +76,8 @@ void Replication::restore(const Restored& restored) {
   history_.restore(restored);
   is_from_aof_ = restored.position && restored.is_from_aof;
   guardian_.on_loaded(restored);
+  if (restored.has_local_writes && !node_.settings().replication.primary_host.empty())
+    node_.main_worker().dispatcher().stats().has_local_write = true;
 }
 
 Result<> Replication::start() {
@@ -385,6 +389,8 @@ void Replication::adopt_snapshot(DataLoader& loader,
     *old = node_.keyspace().exchange(std::move(content));
     loader.adopt_rest(node_);
     forget_own_keys();
+    // In a chain, the copy may come from a writable replica.
+    node_.main_worker().dispatcher().stats().has_local_write = loader.origin().has_local_writes;
     node_.shared().receipts.clear();
     history_.begin(position);
     history_.inherit(loader.origin().ancestry, loader.origin().last_write);
@@ -458,18 +464,20 @@ void Replication::pass_ack_request() { upstream_.on(link::AckRequested{}); }
 
 persist::RdbInfo Replication::rdb_info() const {
   const ProcessStats process = node_.env().process_stats();
-  return {
-      .created_unix_seconds = node_.env().unix_ms() / 1000,
-      .used_memory_bytes = process.allocated_bytes,
-      .replication = node_.log().active() && !upstream_.link().is_torn()
-                         ? std::optional(persist::RdbInfo::Replication{
-                               .stream_db = is_replica() ? upstream_.database() : 0,
-                               .id = std::string(history_.now().id.text()),
-                               .offset = node_.log().next().bytes()})
-                         : std::nullopt,
-      .cut_ms = node_.env().unix_ms(),
-      .is_watched = !node_.settings().cluster.enabled &&
-                    upstream_.link().safekeeping().is_watched(node_.main_worker().loop().now())};
+  return {.created_unix_seconds = node_.env().unix_ms() / 1000,
+          .used_memory_bytes = process.allocated_bytes,
+          .replication = node_.log().active() && !upstream_.link().is_torn()
+                             ? std::optional(persist::RdbInfo::Replication{
+                                   .stream_db = is_replica() ? upstream_.database() : 0,
+                                   .id = std::string(history_.now().id.text()),
+                                   .offset = node_.log().next().bytes()})
+                             : std::nullopt,
+          .cut_ms = node_.env().unix_ms(),
+          .is_watched = !node_.settings().cluster.enabled &&
+                        upstream_.link().safekeeping().is_watched(node_.main_worker().loop().now()),
+          .has_local_writes = std::ranges::any_of(node_.workers(), [](const auto& worker) {
+            return worker->dispatcher().stats().has_local_write;
+          })};
 }
 
 }  // namespace banyan::node

@@ -30,6 +30,7 @@ constexpr Bytes kKnownAux[] = {persist::kAuxSite,
                                "slot-info",
                                "cluster-asm-task",
                                persist::kAuxLastWrite,
+                               persist::kAuxLocalWrites,
                                persist::kAuxRepaired,
                                persist::kAuxStoresMembers,
                                persist::kAuxWatched};
@@ -60,6 +61,7 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == persist::kAuxAncestry) origin_.ancestry = log::Ancestry::parse(value);
   if (key == persist::kAuxLastWrite) origin_.last_write = log::Position::parse(value);
   if (key == persist::kAuxWatched) origin_.was_watched = true;
+  if (key == persist::kAuxLocalWrites) origin_.has_local_writes = true;
   if (key == persist::kAuxRepaired) origin_.was_repaired = true;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
@@ -128,6 +130,7 @@ Restored restored_by(const DataLoader& loader) {
   restored.last_write = loader.origin().last_write;
   if (loader.origin().was_repaired) restored.origin = Restored::Origin::salvage;
   restored.was_watched = loader.origin().was_watched;
+  restored.has_local_writes = loader.origin().has_local_writes;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;
   restored.ancestry = loader.origin().ancestry;

@@ -56,6 +56,7 @@ class DataLoader final : private persist::RdbSink {
     std::optional<log::Position> last_write;  // as in Restored
     bool was_watched = false;
     bool was_repaired = false;
+    bool has_local_writes = false;   // see persist::RdbInfo
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
   const Origin& origin() const { return origin_; }
