@@ -1,9 +1,13 @@
 #include "base/crc.h"
 
 #include <array>
+#include <bit>
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#else
+#include <arm_neon.h>
+#include <sys/auxv.h>
 #endif
 
 namespace banyan {
@@ -57,9 +61,9 @@ std::uint64_t crc64_by_tables(std::uint64_t crc, Bytes data) {
   return crc;
 }
 
-#if defined(__x86_64__)
 constexpr std::size_t kLanes = 4;
 constexpr std::size_t kLaneBytes = 16;
+using Lane [[gnu::vector_size(kLaneBytes)]] = long long;
 
 // x^n modulo the polynomial, reflected.
 consteval long long power_of_x(int n) {
@@ -71,40 +75,46 @@ consteval long long power_of_x(int n) {
 // Sixteen bytes that have the same checksum as `lane` followed by as many zeros as `distance` says:
 // its first half stands 64 bits further from the end. The product of two reflected numbers comes
 // out one bit short, hence the odd exponents there.
-__attribute__((target("pclmul"))) __m128i move(__m128i lane, __m128i distance) {
-  return _mm_xor_si128(_mm_clmulepi64_si128(lane, distance, 0x00),
-                       _mm_clmulepi64_si128(lane, distance, 0x11));
+#if defined(__x86_64__)
+#define BANYAN_WITH_PRODUCTS [[gnu::target("pclmul")]]
+BANYAN_WITH_PRODUCTS Lane move(Lane lane, Lane distance) {
+  return _mm_clmulepi64_si128(lane, distance, 0x00) ^ _mm_clmulepi64_si128(lane, distance, 0x11);
 }
+bool has_products() { return __builtin_cpu_supports("pclmul"); }
+#else
+#define BANYAN_WITH_PRODUCTS [[gnu::target("+crypto")]]
+BANYAN_WITH_PRODUCTS Lane move(Lane lane, Lane distance) {
+  const auto a = std::bit_cast<poly64x2_t>(lane), b = std::bit_cast<poly64x2_t>(distance);
+  return std::bit_cast<Lane>(vmull_p64(vgetq_lane_p64(a, 0), vgetq_lane_p64(b, 0))) ^
+         std::bit_cast<Lane>(vmull_high_p64(a, b));
+}
+bool has_products() { return (::getauxval(AT_HWCAP) & HWCAP_PMULL) != 0; }
+#endif
 
 // "Folding" with carry-less products: keeps 64 bytes that have the checksum of all the bytes so
 // far, and leaves the last of them and the odd bytes at the end to the tables.
-__attribute__((target("pclmul"))) std::uint64_t crc64_by_products(std::uint64_t crc, Bytes data) {
+BANYAN_WITH_PRODUCTS std::uint64_t crc64_by_products(std::uint64_t crc, Bytes data) {
   const auto load_lane = [&](std::size_t lane) {
-    return _mm_loadu_si128(reinterpret_cast<const __m128i*>(data.data() + lane * kLaneBytes));
+    return load<Lane>(data.data() + lane * kLaneBytes);
   };
-  const __m128i by_512_bits = _mm_set_epi64x(power_of_x(511), power_of_x(575));
-  const __m128i by_128_bits = _mm_set_epi64x(power_of_x(127), power_of_x(191));
-  __m128i lanes[kLanes];
+  const Lane by_512_bits{power_of_x(575), power_of_x(511)};
+  const Lane by_128_bits{power_of_x(191), power_of_x(127)};
+  Lane lanes[kLanes];
   for (std::size_t i = 0; i < kLanes; ++i) lanes[i] = load_lane(i);
-  lanes[0] = _mm_xor_si128(lanes[0], _mm_set_epi64x(0, static_cast<long long>(crc)));
+  lanes[0] ^= Lane{static_cast<long long>(crc), 0};
   data.remove_prefix(kLanes * kLaneBytes);
   for (; data.size() >= kLanes * kLaneBytes; data.remove_prefix(kLanes * kLaneBytes))
-    for (std::size_t i = 0; i < kLanes; ++i)
-      lanes[i] = _mm_xor_si128(move(lanes[i], by_512_bits), load_lane(i));
-  for (std::size_t i = 1; i < kLanes; ++i)
-    lanes[i] = _mm_xor_si128(move(lanes[i - 1], by_128_bits), lanes[i]);
+    for (std::size_t i = 0; i < kLanes; ++i) lanes[i] = move(lanes[i], by_512_bits) ^ load_lane(i);
+  for (std::size_t i = 1; i < kLanes; ++i) lanes[i] ^= move(lanes[i - 1], by_128_bits);
   const Bytes last(reinterpret_cast<const char*>(&lanes[kLanes - 1]), kLaneBytes);
   return crc64_by_tables(crc64_by_tables(0, last), data);
 }
-#endif
+#undef BANYAN_WITH_PRODUCTS
 
 }  // namespace
 
 std::uint64_t crc64(std::uint64_t crc, Bytes data) {
-#if defined(__x86_64__)
-  if (data.size() >= 4 * kLanes * kLaneBytes && __builtin_cpu_supports("pclmul"))
-    return crc64_by_products(crc, data);
-#endif
+  if (data.size() >= 4 * kLanes * kLaneBytes && has_products()) return crc64_by_products(crc, data);
   return crc64_by_tables(crc, data);
 }
 

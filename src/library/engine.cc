@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/spin.h"
 #include "library/settings.h"
 #include "os/process.h"
 #include "os/signals.h"
@@ -29,9 +30,7 @@ void take(Engine::Lock& lock) {
   constexpr int kAttempts = 300;
   for (int i = 0; i < kAttempts; ++i) {
     if (lock.try_lock()) return;
-#ifdef __x86_64__
-    __builtin_ia32_pause();
-#endif
+    pause_in_spin();
   }
   lock.lock();
 }

@@ -12,6 +12,8 @@
 #include <chrono>
 #include <thread>
 
+#include "base/spin.h"
+
 namespace banyan::log {
 
 class SpinLock {
@@ -34,7 +36,7 @@ class SpinLock {
   bool spin() {
     constexpr int kPausesMax = 64;
     for (int pauses = 1; pauses <= kPausesMax; pauses *= 2) {
-      for (int i = 0; i < pauses; ++i) __builtin_ia32_pause();
+      for (int i = 0; i < pauses; ++i) pause_in_spin();
       if (try_lock()) return true;
     }
     return false;

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "base/long_wait.h"
+#include "base/spin.h"
 #include "base/yield_point.h"
 
 namespace banyan::store {
@@ -62,7 +63,7 @@ class PartitionLock {
       if (state_.load(std::memory_order_relaxed) == kFree &&
           state_.compare_exchange_weak(expected, kHeld, std::memory_order_seq_cst))
         return;
-      __builtin_ia32_pause();
+      pause_in_spin();
     }
     while (state_.exchange(kAwaited, std::memory_order_seq_cst) != kFree)
       if (!wait_usefully()) state_.wait(kAwaited, std::memory_order_relaxed);

@@ -1,5 +1,7 @@
 #include "data/store/shared_reads.h"
 
+#include "base/spin.h"
+
 namespace banyan::store {
 
 void SharedReads::wake(Place& place) {
@@ -18,7 +20,7 @@ void SharedReads::Waiting::wait_for_end(LockSet set) {
     yield_until("shared reads to end", [&] { return !is_read(); });
     for (int spin = 0; is_read(); ++spin) {
       if (spin < kSpins) {
-        __builtin_ia32_pause();
+        pause_in_spin();
         continue;
       }
       const std::uint32_t ends = place.ends.load(std::memory_order_seq_cst);

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <bit>
 
+#if defined(__aarch64__)
+#include <arm_neon.h>
+#endif
+
 namespace banyan::values {
 namespace {
 
@@ -36,6 +40,16 @@ std::uint64_t count_portably(Bytes text) { return sum_of_ones(text); }
 // The baseline of x86-64 lacks the instruction that all its processors since 2008 have.
 __attribute__((target("popcnt"))) std::uint64_t count_by_instruction(Bytes text) {
   return sum_of_ones(text);
+}
+#else
+// ARM counts bits only in vector registers, so the sums stay there too.
+std::uint64_t count_by_vectors(Bytes text) {
+  uint64x2_t sums = vdupq_n_u64(0);
+  for (; text.size() >= 64; text.remove_prefix(64)) {
+    const auto ones = [&](std::size_t at) { return vcntq_u8(load<uint8x16_t>(text.data() + at)); };
+    sums = vpadalq_u32(sums, vpaddlq_u16(vpaddlq_u8(ones(0) + ones(16) + ones(32) + ones(48))));
+  }
+  return vaddvq_u64(sums) + count_portably(text);
 }
 #endif
 
@@ -88,8 +102,10 @@ void apply(char* result, Bytes source, const Operation& operation) {
 std::uint64_t count_ones(Bytes text) {
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("popcnt")) return count_by_instruction(text);
-#endif
   return count_portably(text);
+#else
+  return count_by_vectors(text);
+#endif
 }
 
 std::optional<std::uint64_t> find_bit(Bytes text, bool wanted, std::uint64_t first,
