@@ -30,7 +30,7 @@ class Core : public std::enable_shared_from_this<Core> {
 
   const Settings& settings() const { return settings_; }
   library::Engine& engine() {
-    if (forks_.load(std::memory_order_relaxed) != library::count_forks()) begin_anew();
+    if (forks_.load(std::memory_order_acquire) != library::count_forks()) begin_anew();
     return *parts_.load(std::memory_order_acquire)->engine;
   }
   // A separate Engine for subscriptions with callbacks. Their thread leads all the time, which

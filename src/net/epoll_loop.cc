@@ -25,7 +25,7 @@ EpollLoop::~EpollLoop() {
 void EpollLoop::run() {
   now_ = os::monotonic_now();
   is_running_ = true;
-  while (!is_stopping_.load(std::memory_order_relaxed)) turn();
+  while (!is_stopping_.load(std::memory_order_acquire)) turn();
   is_running_ = false;
 }
 
@@ -71,7 +71,7 @@ void EpollLoop::hang(Duration length) {
 }
 
 void EpollLoop::stop() {
-  is_stopping_.store(true, std::memory_order_relaxed);
+  is_stopping_.store(true, std::memory_order_release);
   mailbox_.wake();
 }
 

@@ -30,8 +30,9 @@ class PartitionLock {
     std::uint32_t expected = kFree;
     return state_.compare_exchange_strong(expected, kHeld, std::memory_order_seq_cst);
   }
+  // notify_one() first looks whether any thread sleeps, and that read must not pass the exchange.
   void unlock() {
-    if (state_.exchange(kFree, std::memory_order_release) == kAwaited) state_.notify_one();
+    if (state_.exchange(kFree, std::memory_order_seq_cst) == kAwaited) state_.notify_one();
   }
 
   // Wakes those that sleep, so that they look for something useful to do.

@@ -47,7 +47,7 @@ class AofWriter {
   void close();
   // The content of the disk is unknown from now on.
   void give_up(const Error& error);
-  bool is_open() const { return is_open_.load(std::memory_order_relaxed); }
+  bool is_open() const { return is_open_.load(std::memory_order_acquire); }
 
   // The history of entries appended from now on.
   void set_history(const log::ReplicationId& history);
