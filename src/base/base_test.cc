@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/crc.h"
+#include "base/extended.h"
 #include "base/glob.h"
 #include "base/number.h"
 #include "base/result.h"
@@ -113,7 +114,7 @@ TEST(NumberTest, long_doubles_print_without_exponent_or_tail) {
 }
 
 TEST(NumberTest, the_longest_long_double_reads_back) {
-  const long double longest = -std::numeric_limits<long double>::max();
+  const long double longest = -kExtendedMax;
   EXPECT_EQ(parse_long_double(format_long_double(longest)), longest);
   EXPECT_FALSE(parse_long_double(std::string(5120, '1')));
 }

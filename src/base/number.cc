@@ -8,6 +8,8 @@
 #include <cstdlib>
 #include <limits>
 
+#include "base/extended.h"
+
 namespace banyan {
 
 // Requires: 1 to 20 bytes.
@@ -44,8 +46,8 @@ namespace {
 
 // strtod and strtold accept more than Redis does (spaces in front, hexadecimal is fine, NaN is
 // not).
-template <class T, T (*convert)(const char*, char**)>
-std::optional<T> parse_floating(Bytes text) {
+template <class T, class Convert>
+std::optional<T> parse_floating(Bytes text, Convert convert) {
   // As long as format_long_double() gets: what was written must be readable.
   constexpr std::size_t kTextMax = 5119;
   if (text.empty() || text.size() > kTextMax || text.find('\0') != Bytes::npos) return std::nullopt;
@@ -71,11 +73,12 @@ std::optional<double> parse_double(Bytes text) {
     const auto [stop, error] = std::from_chars(text.data(), end, value);
     if (error == std::errc() && stop == end) return value;
   }
-  return parse_floating<double, std::strtod>(text);
+  return parse_floating<double>(text, std::strtod);
 }
 
 std::optional<long double> parse_long_double(Bytes text) {
-  return parse_floating<long double, std::strtold>(text);
+  return parse_floating<long double>(
+      text, [](const char* from, char** end) { return read_extended(from, end); });
 }
 
 namespace {

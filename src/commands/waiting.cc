@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "base/extended.h"
 #include "base/number.h"
 
 namespace banyan::commands {
@@ -21,7 +22,7 @@ Result<UnixMs> deadline_after(std::int64_t wait_ms, UnixMs now) {
 Result<UnixMs> parse_timeout_seconds(Bytes text, UnixMs now) {
   const auto seconds = parse_long_double(text);
   if (!seconds) return fail("timeout is not a float or out of range");
-  const long double wait_ms = std::ceil(*seconds * 1000);
+  const long double wait_ms = std::ceil(round_to_bits(*seconds * 1000));
   constexpr auto kMax = static_cast<long double>(std::numeric_limits<std::int64_t>::max());
   if (wait_ms > kMax) return fail("timeout is out of range");
   if (wait_ms < 0) return fail("timeout is negative");  // perhaps too far below 0 for an integer

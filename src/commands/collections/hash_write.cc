@@ -3,6 +3,8 @@
 
 #include "commands/collections/hash_handlers.h"
 
+#include "base/extended.h"
+
 namespace banyan::collections {
 
 using namespace commands;
@@ -128,7 +130,7 @@ Result<> hincrbyfloat(Call& call) {
     if (!held) return fail("hash value is not a float");
     value = *held;
   }
-  value += *delta;
+  value = add_extended(value, *delta);
   if (std::isnan(value) || std::isinf(value))
     return fail("increment would produce NaN or Infinity");
   const UnixMs expiry = field ? field->expiry : kNoExpiry;

@@ -6,6 +6,7 @@
 #include <string>
 #include <type_traits>
 
+#include "base/extended.h"
 #include "base/number.h"
 #include "commands/strings/set_options.h"
 #include "commands/strings/string_handlers.h"
@@ -61,6 +62,8 @@ Result<BoundedStep> parse_bounded_step(const Call& call) {
 // What differs between BYINT and BYFLOAT. Both operations return false for an overflow.
 struct Integers {
   using Number = std::int64_t;
+  static constexpr Number kLowest = std::numeric_limits<Number>::min(),
+                          kHighest = std::numeric_limits<Number>::max();
   static constexpr Bytes kEvent = "incrby", kIncrement = "INCRBY";
   static constexpr Bytes kInvalid = " is not an integer or out of range";
   static std::optional<Number> parse(Bytes text) { return parse_int(text); }
@@ -73,11 +76,14 @@ struct Integers {
 };
 struct Reals {
   using Number = long double;
+  static constexpr Number kLowest = -kExtendedMax, kHighest = kExtendedMax;
   static constexpr Bytes kEvent = "incrbyfloat", kIncrement = "INCRBYFLOAT";
   static constexpr Bytes kInvalid = " is not a valid float";
   static std::optional<Number> parse(Bytes text) { return parse_long_double(text); }
   static std::string text(Number number) { return format_long_double(number); }
-  static bool add(Number a, Number b, Number& sum) { return std::isfinite(sum = a + b); }
+  static bool add(Number a, Number b, Number& sum) {
+    return std::isfinite(sum = add_extended(a, b));
+  }
   static bool subtract(Number a, Number b, Number& rest) { return add(a, -b, rest); }
   static void reply(Call& call, Number number) { call.reply.real_text(text(number)); }
 };
@@ -122,12 +128,11 @@ void store_counter(Call& call, const BoundedStep& step, const store::StringValue
 template <class Kind>
 Result<> add_within_bounds(Call& call, const BoundedStep& step, std::optional<Bytes> given) {
   using Number = typename Kind::Number;
-  using Limits = std::numeric_limits<Number>;
   TRY(Number amount, number_or<Kind>(given, "Increment", 1));
   if (std::isinf(static_cast<long double>(amount)))
     return fail("BYFLOAT increment cannot be Infinity");
-  TRY(const Number lowest, number_or<Kind>(step.lowest, "LBOUND", Limits::lowest()));
-  TRY(const Number highest, number_or<Kind>(step.highest, "UBOUND", Limits::max()));
+  TRY(const Number lowest, number_or<Kind>(step.lowest, "LBOUND", Kind::kLowest));
+  TRY(const Number highest, number_or<Kind>(step.highest, "UBOUND", Kind::kHighest));
   if (lowest > highest) return fail("LBOUND can't be greater than UBOUND");
   TRY(const Database::Place place, call.db.string_place(call.key()));
   IntegerText room;

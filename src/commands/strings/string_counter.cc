@@ -3,6 +3,8 @@
 
 #include "commands/strings/string_handlers.h"
 
+#include "base/extended.h"
+
 namespace banyan::strings {
 
 using namespace commands;
@@ -67,7 +69,7 @@ Result<> incrbyfloat(Call& call) {
     TRY(value, real_of(place.entry()->text(room)));
   }
   TRY(const long double delta, real_of(call.arg(2)));
-  value += delta;
+  value = add_extended(value, delta);
   if (std::isnan(value) || std::isinf(value))
     return fail("increment would produce NaN or Infinity");
   // Text also when it spells an integer: that is the encoding Redis gives it.

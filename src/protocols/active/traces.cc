@@ -1,5 +1,6 @@
 #include "protocols/active/traces.h"
 
+#include "base/extended.h"
 #include "base/hash.h"
 #include "base/number.h"
 #include "data/store/keyspace.h"
@@ -98,7 +99,7 @@ void Traces::apply(const Record& record, Keys& keys) {
   trace.last = record.dot;
   trace.is_real = trace.is_real || record.is_real;
   if (record.kind == Kind::early_sum) trace.early.emplace_back(record.dot, record.amount);
-  if (record.kind == Kind::sum) trace.sum += record.amount;
+  if (record.kind == Kind::sum) trace.sum = add_extended(trace.sum, record.amount);
   trace.has_sum = trace.has_sum || record.kind == Kind::sum;
 }
 
@@ -261,9 +262,9 @@ Traces::Changes Traces::of_cell(const Question& question, Bytes cell) const {
     const Trace& trace = found->second;
     changes.is_real = changes.is_real || trace.is_real;
     if (!question.known.has(trace.put)) changes.put = std::max(changes.put, trace.put.time);
-    if (trace.has_sum) changes.sum = changes.sum.value_or(0) + trace.sum;
+    if (trace.has_sum) changes.sum = add_extended(changes.sum.value_or(0), trace.sum);
     for (const auto& [dot, amount] : trace.early)
-      if (!question.known.has(dot)) changes.sum = changes.sum.value_or(0) + amount;
+      if (!question.known.has(dot)) changes.sum = add_extended(changes.sum.value_or(0), amount);
   }
   return changes;
 }
