@@ -35,8 +35,7 @@ find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(CURL 7.87 REQUIRED)
 find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h REQUIRED)
-find_path(LUA_INCLUDE lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
-find_library(LUA liblua5.1-c++.a REQUIRED)  # docs/decisions/0024 says why it is the static C++ build
+include(cmake/lua.cmake)
 
 add_compile_options(-pipe -fno-omit-frame-pointer)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -123,10 +122,8 @@ banyan_folder(users commands config base)
 target_link_libraries(banyan_users PUBLIC OpenSSL::Crypto)
 banyan_folder(users/catalog users commands base)
 banyan_folder(scripts/libraries base)
-target_include_directories(banyan_libraries SYSTEM PUBLIC ${LUA_INCLUDE})
-target_link_libraries(banyan_libraries PUBLIC ${LUA} xxhash ${CMAKE_DL_LIBS})
-target_link_options(banyan_libraries INTERFACE LINKER:--wrap=_Z12luaS_newlstrP9lua_StatePKcm)  # see string_table.cc
-target_link_options(banyan_libraries INTERFACE LINKER:--wrap=_Z10luaO_str2dPKcPd,--undefined=__wrap__Z10luaO_str2dPKcPd)  # see numerals.cc
+target_link_libraries(banyan_libraries PUBLIC xxhash)
+banyan_use_lua(banyan_libraries)
 banyan_folder(scripts libraries persist commands resp base)
 target_link_libraries(banyan_scripts PUBLIC OpenSSL::Crypto)
 banyan_folder(dispatch scripts users commands persist store values log resp config base)

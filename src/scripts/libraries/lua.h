@@ -1,6 +1,6 @@
-// The interface of the Lua interpreter: Debian's C++ build of Lua 5.1.
+// The interface of the Lua interpreter: the system's Lua 5.1.
 //
-// Lua errors are C++ exceptions in that build, so destructors run when one passes.
+// Destructors run when an error of Lua passes, as they do for an exception (see unwinding.cc).
 #pragma once
 
 #include <lua.hpp>
@@ -10,6 +10,9 @@ namespace banyan::scripts {
 // Creates a state without libraries, which hashes strings as Redis does (see string_table.cc).
 // Without `allocate` it uses malloc().
 lua_State* new_state(lua_Alloc allocate = nullptr, void* context = nullptr);
+
+// Whether an error runs destructors. It cannot if Lua was compiled without unwind tables.
+bool errors_run_destructors(lua_State* lua);
 
 // Lua calls its hook only between instructions. A C++ function that may take long calls this every
 // few thousand steps, and so does one that has caught an error. If the script is being killed, this

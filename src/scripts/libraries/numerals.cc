@@ -1,14 +1,15 @@
 // Commands return numbers as strings, so scripts convert many of them. Lua does that with strtod(),
 // which is several times slower than std::from_chars(). Both round correctly, so they agree on
-// every plain decimal number. The linker sends Lua's calls here (--wrap in CMakeLists.txt).
+// every plain decimal number. The linker sends Lua's calls here (--wrap in cmake/lua.cmake).
 #include <charconv>
 #include <cstring>
 
+#ifndef BANYAN_SHARED_LUA
 namespace banyan::scripts {
 
 // Both return 0 if the text is not a number.
-int read_numeral_as_lua(const char* text, double* number) asm("__real__Z10luaO_str2dPKcPd");
-int read_numeral(const char* text, double* number) asm("__wrap__Z10luaO_str2dPKcPd");
+int read_numeral_as_lua(const char* text, double* number) asm("__real_luaO_str2d");
+int read_numeral(const char* text, double* number) asm("__wrap_luaO_str2d");
 
 int read_numeral(const char* text, double* number) {
   if (*text >= '0' && *text <= '9') {
@@ -20,3 +21,4 @@ int read_numeral(const char* text, double* number) {
 }
 
 }  // namespace banyan::scripts
+#endif

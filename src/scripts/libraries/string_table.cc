@@ -3,8 +3,9 @@
 // Lua's own, a script that reads many similar documents takes quadratic time.
 //
 // Lua has no interface for this, so the linker sends its calls of luaS_newlstr() here (--wrap in
-// CMakeLists.txt). No other file knows anything of Lua's internal structures. They are those of
-// 5.1.5, the last release of Lua 5.1, and new_state() checks them.
+// cmake/lua.cmake). No other file knows anything of Lua's internal structures. They are those of
+// 5.1.5, the last release of Lua 5.1, and new_state() checks them. A shared library calls its own
+// function whatever the linker is told, so there Lua keeps its hash.
 #include <xxhash.h>
 #include <algorithm>
 #include <cstdint>
@@ -17,6 +18,7 @@
 
 namespace banyan::scripts {
 
+#ifndef BANYAN_SHARED_LUA
 static_assert(Bytes(LUA_RELEASE) == "Lua 5.1.5");
 
 // The bytes of the string and a zero byte follow this header.
@@ -31,12 +33,12 @@ struct InternedString {
 
 // Lua's internal functions, by their symbols.
 void* reallocate_in_lua(lua_State* lua, void* block, std::size_t old_size,
-                        std::size_t size) asm("_Z13luaM_realloc_P9lua_StatePvmm");
-void resize_string_table(lua_State* lua, int buckets) asm("_Z11luaS_resizeP9lua_Statei");
+                        std::size_t size) asm("luaM_realloc_");
+void resize_string_table(lua_State* lua, int buckets) asm("luaS_resize");
 InternedString* intern_as_lua(lua_State* lua, const char* data,
-                              std::size_t size) asm("__real__Z12luaS_newlstrP9lua_StatePKcm");
+                              std::size_t size) asm("__real_luaS_newlstr");
 InternedString* intern(lua_State* lua, const char* data,
-                       std::size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
+                       std::size_t size) asm("__wrap_luaS_newlstr");
 
 namespace {
 
@@ -94,16 +96,19 @@ InternedString* intern(lua_State* lua, const char* data, std::size_t size) {
     resize_string_table(lua, 2 * state.bucket_count);
   return added;
 }
+#endif
 
 lua_State* new_state(lua_Alloc allocate, void* context) {
   lua_State* const lua = allocate == nullptr ? luaL_newstate() : lua_newstate(allocate, context);
-  CHECK(lua != nullptr);
+  CHECK(lua != nullptr && errors_run_destructors(lua));
+#ifndef BANYAN_SHARED_LUA
   CHECK(shared_state(lua).allocate == lua_getallocf(lua, nullptr));
   // Both functions have the same hash for a short string, so each must find what the other made.
   InternedString* const theirs = intern_as_lua(lua, "a", 1);
   InternedString* const ours = intern(lua, "b", 1);
   CHECK(intern(lua, "a", 1) == theirs && intern_as_lua(lua, "b", 1) == ours);
   CHECK(ours->type == theirs->type && ours->colour == theirs->colour);
+#endif
   return lua;
 }
 
