@@ -1,6 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
 file(STRINGS src/base/version.h version REGEX "kBanyanVersion =")
 string(REGEX MATCH "[0-9]+[.][0-9]+[.][0-9]+" version "${version}")
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG" CACHE STRING "Options of the release build")
+endif()
 project(banyan VERSION ${version} LANGUAGES CXX)
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(src/library)  # a project that names this one in FetchContent gets the client library and nothing else
@@ -20,67 +23,12 @@ endif()
 option(BANYAN_JEMALLOC "Link jemalloc (off under sanitizers)" ON)
 option(BANYAN_FUZZ "Build the fuzz targets (clang)" OFF)
 option(BANYAN_TESTS "Build unit tests and simulations" ON)
+option(BANYAN_TESTS_IN_ALL "Build the unit tests even if no target is named" ON)
+option(BANYAN_WERROR "Treat warnings as errors, as the project's own checks do" OFF)
 set(BANYAN_SANITIZE "" CACHE STRING "Value of -fsanitize=, empty for none")
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  # Depend mode spares a second run of the preprocessor; ccache demands the sloppiness for cmake/parsed_headers.cmake.
-  # What was compiled in one clone serves every other: paths count from the source folder.
-  # With huge pages for what they allocate, the compilers spend half as long in the kernel.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-    CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
-endif()
-find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(CURL 7.87 REQUIRED)
-find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h REQUIRED)
-include(cmake/lua.cmake)
-
-add_compile_options(-pipe -fno-omit-frame-pointer)
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  # The builds of the tests look for warnings and check format strings. Users need not wait for that again.
-  add_compile_definitions(FMT_CONSTEVAL=)
-  # Nothing uses type information at run time, and the processor reorders instructions by itself.
-  add_compile_options(-fno-rtti "$<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns2;-fno-ipa-icf>")
-else()
-  add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wswitch-enum -Werror)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # A tenth of the compiler's time went into collecting its garbage.
-  add_compile_options(--param=ggc-min-expand=100 --param=ggc-min-heapsize=600000)
-  # gcc 12 sees such reads in std::optional and std::expected where there are none, once it optimises; and in
-  # std::string, writes beyond its end.
-  add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow
-    -Wno-stringop-overread)
-  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND NOT BANYAN_SANITIZE)
-    # Words are copied as words: one read of 16 bytes that were just written as two times 8 waits
-    # until both are in the cache (docs/decisions/0015).
-    add_compile_options(-mtune-ctrl=^sse_unaligned_load_optimal -fno-tree-slp-vectorize)
-  endif()
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # libstdc++ 12 hides <expected> from clang unless concepts claim to be newer.
-  add_compile_options(-D__cpp_concepts=202002L -Wno-builtin-macro-redefined -Wno-sign-conversion -Wno-macro-redefined)
-  if(BANYAN_SANITIZE MATCHES "address")
-    add_compile_definitions(__SANITIZE_ADDRESS__)  # as gcc does
-  endif()
-endif()
-if(BANYAN_SANITIZE)
-  add_compile_options(-fsanitize=${BANYAN_SANITIZE} -fno-sanitize-recover=all)
-  add_link_options(-fsanitize=${BANYAN_SANITIZE})
-endif()
-find_program(MOLD mold)
-if(MOLD AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
-  add_link_options(-fuse-ld=mold)  # a test run links a hundred programs
-endif()
-if(BANYAN_FUZZ)
-  add_compile_options(-fsanitize=fuzzer-no-link)
-endif()
-if(BANYAN_JEMALLOC)
-  link_libraries(jemalloc)
-endif()
-
+include(cmake/requirements.cmake)
+include(cmake/compiler.cmake)
 include(cmake/folder.cmake)
 
 banyan_folder(base)
@@ -92,7 +40,6 @@ banyan_folder(curl net os base)
 target_link_libraries(banyan_curl PRIVATE CURL::libcurl)
 banyan_folder(resp base)
 banyan_folder(json resp base)
-find_package(nlohmann_json 3.11 REQUIRED)
 target_link_libraries(banyan_json PRIVATE nlohmann_json::nlohmann_json)
 banyan_folder(http base)
 banyan_folder(topology base)

@@ -1,12 +1,6 @@
 # One folder of src/ = one static library, one test program, both named by the last part of its path.
 include(GoogleTest OPTIONAL)
 enable_testing()
-if(BANYAN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  find_package(GTest)  # who only wants a server (./dev up) does without
-  set(BANYAN_TESTS ${GTest_FOUND})
-elseif(BANYAN_TESTS)
-  find_package(GTest REQUIRED)
-endif()
 include(cmake/parsed_headers.cmake)
 include(cmake/batches.cmake)
 include(cmake/optimisation.cmake)
@@ -30,6 +24,7 @@ function(banyan_test name folder)
   target_link_libraries(${name} GTest::gtest_main)
   banyan_use_test_headers(${name} ${folder})
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT BANYAN_SEED_SHARE=0/20)  # see src/base/seeds_for_test.h
 endfunction()
 
 # banyan_compile(target folder units...): a static library of these units, with the options of the folder.
@@ -136,7 +131,7 @@ function(banyan_program name library)
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} banyan_${library})
   banyan_use_headers(${name})
-  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  if(has_cold_code)
     target_compile_options(${name} PRIVATE -O1)
   endif()
 endfunction()

@@ -8,6 +8,9 @@ set(cold_folders config options http curl protocols/sentinel protocols/migration
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core
   operations deploy deploy/yaml programs/deploy programs/operator
   programs/dashboard/store programs/dashboard/alerts programs/banyan programs/banyan/doctor programs/banyan/takeover)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang refuses parsed headers of another level
+  set(has_cold_code ON)
+endif()
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
 # their time.
@@ -20,11 +23,8 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library 
 
 # banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
 function(banyan_optimise folder)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND folder IN_LIST cold_folders)
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # without these three passes, gcc is about a tenth faster
-      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -fno-tree-pta -fno-dse -fno-ipa-modref)
-    endif()
+  if(has_cold_code AND folder IN_LIST cold_folders)  # without the three passes, gcc is about a tenth faster
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 -fno-tree-pta -fno-dse -fno-ipa-modref)
   elseif(BANYAN_SANITIZE MATCHES "address" AND folder IN_LIST inner_folders)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
     set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # clang refuses those of another level

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#ifndef FMT_HEADER_ONLY
+#if !defined(FMT_HEADER_ONLY) && FMT_VERSION < 100000  // later versions declare it themselves
 extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&, fmt::string_view,
                                                    fmt::format_args, fmt::detail::locale_ref);
 #endif

@@ -8,6 +8,7 @@ include(CMakePackageConfigHelpers)
 if(NOT CMAKE_BUILD_TYPE AND CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   set(CMAKE_BUILD_TYPE Release)
 endif()
+include(${CMAKE_CURRENT_SOURCE_DIR}/../../cmake/platform.cmake)
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_path(BANYAN_FMT_INCLUDE fmt/core.h REQUIRED)
@@ -40,7 +41,7 @@ set_target_properties(banyan_client PROPERTIES
   UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_compile_features(banyan_client INTERFACE cxx_std_17)
 target_compile_definitions(banyan_client PRIVATE FMT_HEADER_ONLY)
-target_compile_options(banyan_client PRIVATE -ffunction-sections -fdata-sections)
+target_compile_options(banyan_client PRIVATE -ffunction-sections -fdata-sections ${portable_options})
 target_link_options(banyan_client PRIVATE -Wl,--gc-sections)
 target_include_directories(banyan_client
   PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>

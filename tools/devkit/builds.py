@@ -2,6 +2,7 @@
 import json
 import sys
 
+from . import arm
 from .common import BUILD, CPUS, ROOT, DevError, Tally, run, say
 from .schedule import Job
 
@@ -22,6 +23,8 @@ def configure(preset: str) -> None:
     if (folder / "build.ninja").exists() and made_of.exists() and \
             made_of.read_bytes() == PRESETS.read_bytes():
         return
+    if preset == arm.PRESET:
+        arm.prepare()
     if run(["cmake", "--preset", preset, "--fresh"], quiet=True) != 0:
         raise DevError(f"cmake --preset {preset} failed")
     made_of.write_bytes(PRESETS.read_bytes())

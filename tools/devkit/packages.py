@@ -15,6 +15,11 @@ def install_for_tests() -> None:
     install("run", "test", *(() if shutil.which("npm") else ("node",)))
 
 
+def section(name: str) -> list[str]:
+    text = (ROOT / "tools/packages.txt").read_text().partition(f"\n[{name}]")[2].partition("\n[")[0]
+    return [line for line in text.splitlines()[1:] if line]
+
+
 def install(*sections: str) -> None:
     """Nothing is said or done when everything is there."""
     if run([ROOT / "tools/install", *sections]) != 0:

@@ -1,6 +1,7 @@
 #include "sim/worlds/histories/sequence.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -1,6 +1,7 @@
 #include "sim/worlds/server/disk_world.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/number.h"
 #include "sim/worlds/resp_client.h"

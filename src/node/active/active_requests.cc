@@ -7,6 +7,7 @@
 //   PART                                        returns the next part
 //   COMPARE keys                                returns the keys that differ (site_check.h)
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"

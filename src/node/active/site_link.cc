@@ -1,6 +1,7 @@
 #include "node/active/site_link.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "node/active/key_uses.h"
 #include "node/storage/eviction.h"

@@ -1,5 +1,6 @@
 // The lines of quorum mode in INFO replication.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "node/clients/worker.h"
 #include "node/replication/quorum_group.h"

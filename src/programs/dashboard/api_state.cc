@@ -1,5 +1,6 @@
 // The routes that need no server: the state of the deployment, its changes, and the current user.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "programs/dashboard/api.h"
 

@@ -1,6 +1,7 @@
 #include "programs/dashboard/logins.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/rand.h>
 #include <unistd.h>
 

@@ -1,5 +1,6 @@
 // What concurrent commands give, and that sites agree whatever they write and however it arrives.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>

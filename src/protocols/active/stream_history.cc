@@ -1,6 +1,7 @@
 #include "protocols/active/stream_history.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "commands/streams/stream_args.h"
 #include "resp/request_writer.h"

@@ -1,6 +1,7 @@
 #include "protocols/quorum_mode/roster.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -1,5 +1,6 @@
 // Checks whether a group with `repl-ack-mode quorum` can confirm writes and keep them safe.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>

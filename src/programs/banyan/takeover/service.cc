@@ -1,6 +1,7 @@
 #include "programs/banyan/takeover/service.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <thread>
 

@@ -1,6 +1,7 @@
 #include "programs/banyan/takeover/takeover.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>

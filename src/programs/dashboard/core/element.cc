@@ -1,6 +1,7 @@
 #include "programs/dashboard/core/element.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 

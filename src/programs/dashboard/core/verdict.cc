@@ -1,6 +1,7 @@
 #include "programs/dashboard/core/verdict.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

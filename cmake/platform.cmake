@@ -1,0 +1,22 @@
+# The systems and compilers that can build the programs and the client library, and `portable_options`, with which the code
+# means the same on all of them.
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64|arm64)$" OR
+    NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
+  message(FATAL_ERROR "Banyan needs 64-bit Linux on x86-64 or ARM, and this is ${CMAKE_SYSTEM_NAME} on "
+    "${CMAKE_SYSTEM_PROCESSOR}. docs/platforms.md shows how to run it in a container.")
+endif()
+set(oldest_GNU 12)
+set(oldest_Clang 16)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "Banyan needs GCC ${oldest_GNU}, Clang ${oldest_Clang} or a later version for C++23, and "
+    "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. Name another compiler with -DCMAKE_CXX_COMPILER=PROGRAM.")
+endif()
+
+# A replica repeats commands such as ZUNIONSTORE, and must get the same last digit as its primary, so no compiler may fuse a
+# product with a sum. Characters are unsigned on ARM by default.
+set(portable_options -ffp-contract=off -fsigned-char)
+list(APPEND portable_options -DFMT_DEPRECATED_HEAVY_CORE)  # otherwise, <fmt/core.h> of fmt 12.2 lacks fmt::format()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+  # libstdc++ hides <expected> from these versions unless concepts claim to be newer.
+  list(APPEND portable_options -D__cpp_concepts=202002L -Wno-builtin-macro-redefined)
+endif()

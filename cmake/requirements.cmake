@@ -1,0 +1,47 @@
+# The libraries of others. docs/platforms.md lists them for users, and tools/packages.txt names Debian's packages.
+include(cmake/platform.cmake)
+find_package(Threads REQUIRED)
+find_package(fmt 9 REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
+find_package(CURL 7.87 REQUIRED)
+find_package(nlohmann_json 3.11 REQUIRED)
+find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h REQUIRED)
+include(cmake/lua.cmake)
+
+# banyan_find(name package headers...): the target `name`, for a library that not every system describes to CMake. One of the
+# headers must exist, unless none is named.
+function(banyan_find name package)
+  add_library(${name} INTERFACE IMPORTED)
+  find_library(BANYAN_${name}_LIBRARY ${name})
+  if(ARGN)
+    find_path(BANYAN_${name}_INCLUDE NAMES ${ARGN})
+  endif()
+  if(NOT BANYAN_${name}_LIBRARY OR (ARGN AND NOT BANYAN_${name}_INCLUDE))
+    message(SEND_ERROR "The library ${name} or its header was not found. Install it (Debian calls it ${package}), or add its "
+      "prefix to CMAKE_PREFIX_PATH.")
+    return()
+  endif()
+  target_link_libraries(${name} INTERFACE ${BANYAN_${name}_LIBRARY})
+  target_include_directories(${name} INTERFACE ${BANYAN_${name}_INCLUDE})
+endfunction()
+
+banyan_find(xxhash libxxhash-dev xxhash.h)
+banyan_find(zstd libzstd-dev zstd.h)
+banyan_find(yaml-cpp libyaml-cpp-dev yaml-cpp/parser.h)
+banyan_find(lzf liblzf-dev liblzf/lzf.h lzf.h)
+if(NOT EXISTS ${BANYAN_lzf_INCLUDE}/liblzf/lzf.h)  # some systems have no such folder
+  file(CONFIGURE OUTPUT include/liblzf/lzf.h CONTENT "extern \"C\" {\n#include \"${BANYAN_lzf_INCLUDE}/lzf.h\"\n}\n")
+  target_include_directories(lzf INTERFACE ${CMAKE_BINARY_DIR}/include)
+endif()
+if(BANYAN_JEMALLOC)
+  banyan_find(jemalloc libjemalloc-dev)
+  link_libraries(jemalloc)
+endif()
+
+if(BANYAN_TESTS)
+  find_package(GTest)
+  if(NOT TARGET GTest::gmock)
+    message(STATUS "The unit tests are not built, because GoogleTest with GoogleMock was not found.")
+    set(BANYAN_TESTS OFF)
+  endif()
+endif()
