@@ -25,6 +25,19 @@ def strip(text: str) -> str:
     return _TOKEN.sub(replace, text)
 
 
+def without_prose(text: str) -> str:
+    """The text without empty lines, and with only those comments that clang-tidy reads. Rewording
+    or adding any other comment leaves the result as it is."""
+    def replace(match: re.Match[str]) -> str:
+        token = match.group()
+        if token[0] != "/":
+            return repr(token)  # so that the lines of a raw string all count
+        return token if "NOLINT" in token or re.search(r"=\s*\*/$", token) else " "
+    lines = [line.rstrip() for line in _TOKEN.sub(replace, text).splitlines()]
+    return "\n".join(line for before, line in zip(["", *lines], lines)
+                     if line or "NOLINTNEXTLINE" in before or before.endswith("\\"))
+
+
 def strip_preprocessor(text: str) -> str:
     """Blanks #-lines with their continuations (call strip() first)."""
     return re.sub(r"^[ \t]*#(?:[^\\\n]|\\\n|\\.)*", lambda m: _blank(m.group()), text,

@@ -2,18 +2,23 @@
 import os
 from dataclasses import dataclass
 
-from .common import DevError, git
+from cpp_text import without_prose
+
+from . import common
+from .common import CACHE, DevError, git
 
 UPSTREAMS = ("@{upstream}", "origin/main", "main")
-# Where git cannot tell which commits are new, the last few are, and all before them back to a pause
-# in the work. Continuous integration is in that position when its commit has just been pushed.
-RECENT_COMMITS, PAUSE_HOURS = 10, 3
+PASSED = CACHE / "passed"  # an empty file for each commit that has passed ./dev test --full
+# Where neither git nor that record tells which commits are new, the newest one is, with those of
+# the hours before it. Continuous integration on a new machine is in that position.
+RECENT_HOURS = 3
 
 
 @dataclass(frozen=True)
 class Change:
     files: list[str]  # relative to the root; deleted files too
     since: str        # the commit with which they were compared
+    reworded: tuple[str, ...] = ()  # further C++ files, in which only comments have changed
 
 
 def is_ci() -> bool:
@@ -27,12 +32,35 @@ def last_pushed() -> str | None:
     return next((fork[0] for fork in forks if fork), None)
 
 
+def last_passed(commits: str) -> str | None:
+    """The newest of these commits that has passed. It need not have been in this clone."""
+    passed = {path.name for path in PASSED.glob("*")}
+    return next((each for each in git("rev-list", "--topo-order", commits) if each in passed), None)
+
+
+def committed_head() -> str | None:
+    """The commit that is checked out, unless files differ from it."""
+    return None if git("status", "--porcelain") else next(iter(git("rev-parse", "HEAD")), None)
+
+
+def record_pass(commit: str | None) -> None:
+    """`commit` is what committed_head() said before the run."""
+    if commit and commit == committed_head():
+        PASSED.mkdir(parents=True, exist_ok=True)
+        (PASSED / commit).touch()
+
+
 def before_recent_commits() -> str:
     commits = [line.split() for line in git("log", "--first-parent", "--format=%H %ct", "-n5000")]
-    paused = (at for at in range(1, len(commits))
-              if int(commits[at - 1][1]) - int(commits[at][1]) > PAUSE_HOURS * 3600)
-    last = len(commits) - 1
-    return commits[min(max(next(paused, last), RECENT_COMMITS), last)][0]
+    earliest = int(commits[0][1]) - RECENT_HOURS * 3600
+    return next((commit for commit, time in commits if int(time) < earliest), commits[-1][0])
+
+
+def is_reworded(name: str, commit: str) -> bool:
+    if not name.endswith((".cc", ".h")) or not (path := common.ROOT / name).is_file():
+        return False
+    before = "\n".join(git("show", f"{commit}:{name}"))
+    return bool(before) and without_prose(before) == without_prose(path.read_text())
 
 
 def since(commit: str) -> Change:
@@ -40,7 +68,9 @@ def since(commit: str) -> Change:
         raise DevError(f"git does not know the commit {commit}")
     files = git("diff", "--name-only", "--no-renames", commit, "--")
     files += git("ls-files", "--others", "--exclude-standard")
-    return Change(sorted(set(files)), git("rev-parse", "--short", commit)[0])
+    reworded = tuple(name for name in files if is_reworded(name, commit))
+    return Change(sorted(set(files) - set(reworded)), git("rev-parse", "--short", commit)[0],
+                  reworded)
 
 
 def unpushed() -> Change:
@@ -55,5 +85,5 @@ def unverified() -> Change:
         raise DevError("this is not a git repository with a commit")
     pushed = last_pushed()
     if pushed is None or (pushed == head[0] and is_ci()):
-        return since(before_recent_commits())
-    return since(pushed)
+        return since(last_passed("HEAD") or before_recent_commits())
+    return since(last_passed(f"{pushed}..HEAD") or pushed)

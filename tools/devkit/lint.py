@@ -3,7 +3,7 @@ changed code, ./dev lint on everything.
 
 Most of clang-tidy's time goes into headers, so it reads the wanted files of each batch
 (cmake/batches.cmake) together. The user's cache folder remembers the files that were fine; a file
-is read again when it, one of its headers or the rules have changed.
+is read again when it, one of its headers or the rules have changed in more than comments.
 """
 import hashlib
 import json
@@ -14,6 +14,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
+
+from cpp_text import without_prose
 
 from . import builds, graph
 from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict
@@ -71,12 +73,12 @@ def units() -> list[Unit]:
 
 @cache
 def digest(path: Path) -> bytes:
-    return hashlib.sha256(path.read_bytes()).digest()
+    return hashlib.sha256(without_prose(path.read_text()).encode()).digest()
 
 
 def mark(source: Path) -> Path:
     """The empty file in the cache that says: this source, with these headers, was fine."""
-    state = hashlib.sha256(digest(ROOT / ".clang-tidy"))
+    state = hashlib.sha256((ROOT / ".clang-tidy").read_bytes())
     for path in sorted(graph.files_of(source)):
         state.update(digest(path))
     return MARKS / state.hexdigest()

@@ -47,7 +47,7 @@ class Impact:
     """What a change reaches, by the graph of the build."""
 
     def __init__(self, change: Change) -> None:
-        self.names = change.files
+        self.names, self.has_rewording = change.files, bool(change.reworded)
         self.files = {ROOT / name for name in change.files}
         self.sources = {path for path in self.files if path.suffix in (".cc", ".h", ".inc")}
         self.data = {path for path in self.files - self.sources if path.suffix != ".py"}
@@ -187,6 +187,8 @@ def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
     if part.name == "check:pages":
         return "banyan-server" in reached or impact.has("docs/", "tools/render_docs/") or \
             any(path.suffix == ".inc" for path in impact.sources)
+    if part.name == "check:format" and impact.has_rewording:
+        return True
     if part.name in ("check:tidy", "check:format", "check:headers", "check:layers"):
         return bool(impact.sources) or impact.has(".clang", "tools/") and part.name != "check:tidy"
     return True

@@ -71,8 +71,9 @@ def select(options: argparse.Namespace) -> Selection:
         if not candidates:
             raise DevError(f"no part is called {' or '.join(options.names)}: ./dev test --list")
     if options.changed:
-        say(f"{len(change.files)} files have changed since {change.since}")
-        return selection.affected(candidates, change) if change.files else Selection()
+        count = len(change.files) + len(change.reworded)
+        say(f"{count} files have changed since {change.since}")
+        return selection.affected(candidates, change) if count else Selection()
     if options.all or options.names or options.list:
         return Selection(candidates)
     return selection.usual(candidates, change)
@@ -80,6 +81,16 @@ def select(options: argparse.Namespace) -> Selection:
 
 def is_full(options: argparse.Namespace) -> bool:
     return options.all or bool(options.names)
+
+
+def is_narrowed(options: argparse.Namespace) -> bool:
+    return any([options.names, options.changed, options.since, options.filter, options.seeds,
+                options.rewrite])
+
+
+def is_whole(options: argparse.Namespace) -> bool:
+    """Whether the run checks all that is new, so that later runs need not check it again."""
+    return not is_narrowed(options)
 
 
 def jobs_of(chosen: Selection, options: argparse.Namespace, share: int = 0) -> list[Job]:
@@ -160,11 +171,14 @@ def test_command(words: list[str]) -> int:
         if options.list:
             say("\n".join(listing(chosen)))
             return 0
+        commit = changes.committed_head()
         verdict = judge(jobs_of(chosen, options), options, Record(code=fingerprint_of_code()))
         for sentence in chosen.not_run:
             say(f"not run: {sentence}")
         if options.filter and not verdict.total.tests and not verdict.total.failed:
             raise DevError(f"no test has {options.filter} in its name")
+        if is_whole(options) and not verdict.total.failed:
+            changes.record_pass(commit)
     except DevError as error:
         say(str(error))
         verdict = Verdict(failure("dev test"))

@@ -22,21 +22,49 @@ class ChangesTest(Repository):
             self.assertEqual(change.files, ["src/first.cc", "src/gone.h", "src/new one.cc",
                                             "src/page.md", "src/second.h"])
 
-    def test_on_main_without_an_upstream_the_last_commits_count(self):
-        for number in range(changes.RECENT_COMMITS + 2):
-            self.commit(f"src/{number:02}.cc", hour=24 * number)
-        self.assertEqual(changes.unverified().files,
-                         [f"src/{number:02}.cc" for number in range(2, changes.RECENT_COMMITS + 2)])
+    def test_without_an_upstream_or_a_pass_the_last_hours_count(self):
+        for hour in range(8):
+            self.commit(f"src/{hour}.cc", hour=hour)
+        self.assertEqual(changes.unverified().files, [f"src/{hour}.cc" for hour in (4, 5, 6, 7)])
         self.assertEqual(changes.unpushed().files, [])
 
-    def test_continuous_integration_sees_a_whole_day_of_pushed_commits(self):
+    def test_continuous_integration_sees_all_since_the_last_pass(self):
         self.commit("src/old.cc")
+        changes.record_pass(changes.committed_head())
         for number in range(30):
-            self.commit(f"src/{number:02}.cc", hour=100 + number // 3)
+            self.commit(f"src/{number:02}.cc", hour=100 + number)
         self.push()
         self.assertEqual(changes.unverified().files, [])
         os.environ["CI"] = "true"
         self.assertEqual(changes.unverified().files, [f"src/{n:02}.cc" for n in range(30)])
+        changes.record_pass(changes.committed_head())
+        self.assertEqual(changes.unverified().files, [])
+
+    def test_a_pass_counts_only_for_the_code_that_was_tested(self):
+        self.commit("src/old.cc")
+        self.git("switch", "-qc", "other")
+        self.commit("src/other.cc")
+        changes.record_pass(changes.committed_head())
+        self.git("switch", "-q", "main")
+        self.commit("src/new.cc")
+        at_start = changes.committed_head()
+        self.write("src/new.cc", "int mended;")
+        changes.record_pass(at_start)
+        changes.record_pass(changes.committed_head())
+        self.assertIsNone(changes.last_passed("HEAD"))
+
+    def test_only_comments_that_the_linter_reads_are_a_change(self):
+        old = '// Why.\nf(/*size=*/1);  // NOLINT\nauto text = R"(// a\n)";  // so\n'
+        self.write("src/a.h", old)
+        self.commit()
+        for before, after, counts in (("Why.", "For\n// this.\n", False), ("  // so", "", False),
+                                      ("size", "count", True), ("NOLINT", "fine", True),
+                                      ("// a", "// b", True), ("// a", "// a\n", True),
+                                      ("1", "2", True)):
+            self.write("src/a.h", old.replace(before, after))
+            change = changes.unpushed()
+            self.assertEqual((bool(change.files), bool(change.reworded)), (counts, not counts),
+                             after)
 
     def test_main_has_changed_what_its_upstream_lacks(self):
         self.commit("src/old.cc")

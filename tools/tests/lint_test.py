@@ -35,6 +35,8 @@ class LintTest(Repository):
         source = self.write("src/a.cc", '#include "a.h"\n')
         header = self.write("src/a.h", "int a;\n")
         before = lint.mark(source)
+        header.write_text("// A new comment.\nint a;\n")
+        lint.digest.cache_clear()
         self.assertEqual(lint.mark(source), before)
         header.write_text("int b;\n")
         lint.digest.cache_clear()

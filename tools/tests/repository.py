@@ -9,7 +9,7 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from devkit import common, graph, lint
+from devkit import changes, common, graph, lint
 
 AUTHOR = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
 
@@ -21,6 +21,7 @@ class Repository(unittest.TestCase):
         self.root = Path(folder.name)
         for module in (common, graph, lint):
             self.enterContext(mock.patch.object(module, "ROOT", self.root))
+        self.enterContext(mock.patch.object(changes, "PASSED", self.root / ".git/passed"))
         self.enterContext(mock.patch.dict(os.environ, {"CI": ""}))
         self.addCleanup(graph.included.cache_clear)
         self.git("init", "-q", "-b", "main")
