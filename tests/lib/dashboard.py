@@ -1,6 +1,5 @@
 """banyan-dashboard, which watches servers under test."""
 import base64
-import fcntl
 import http.client
 import json
 import os
@@ -8,6 +7,8 @@ import shutil
 import subprocess
 import tempfile
 from pathlib import Path
+
+from devkit import npm
 
 from .nodes import ROOT, Node, Nodes, Skip, server_path
 from .own_network import on_the_machines_network
@@ -115,15 +116,8 @@ def need_page_tools(*more: str) -> None:
     for program in ("npm", *more):
         if not shutil.which(program):
             raise Skip(f"{program} is not installed: ./dev setup")
-    wanted, made = ROOT / "web/package-lock.json", ROOT / "web/node_modules/made-of"
-    with open(wanted) as lock, on_the_machines_network():
-        fcntl.flock(lock, fcntl.LOCK_EX)  # another test may want them too
-        if made.exists() and made.read_text() == wanted.read_text():
-            return
-        done = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"],
-                              cwd=wanted.parent, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr[-2000:]
-        shutil.copy(wanted, made)
+    with on_the_machines_network():
+        npm.install_page_tools()
 
 
 def start_browser(page: Dashboard, script: str, login: str = "") -> subprocess.Popen:

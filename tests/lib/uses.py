@@ -7,7 +7,7 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 
 ROOT = Path(__file__).resolve().parents[2]
-PROGRAM = re.compile(r"banyan-[a-z-]+|chromium-headless-shell")
+PROGRAM = re.compile(r"banyan-[a-z-]+|chromium-headless-shell|npm")
 
 
 def constants_and_names(code: CodeType) -> Iterator[object]:

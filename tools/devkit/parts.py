@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
 
-from . import builds, checks, debian, graph, pages, process_tests, programs
+from . import builds, checks, debian, graph, npm, pages, process_tests, programs
 from .common import (BUILD, CPUS, ROOT, TIMED_OUT, Tally, count_crash, failure, run, run_counted,
                      verdict, watch)
 from .process_tests import ProcessTest
@@ -71,6 +71,7 @@ class Builds:
     """Collects what the jobs need built. A group is built by one run of ninja, and the groups in
     the order of ORDER: first the one for which the longest work waits."""
     groups: dict[tuple[str, str], set[str]] = field(default_factory=dict)
+    needs_npm: bool = False
     ORDER = ["checked programs", "release programs", "asan server", "asan tests", "checked sim",
              "checked tests"]
 
@@ -78,10 +79,17 @@ class Builds:
         self.groups.setdefault((preset, group), set()).update(targets)
         return (builds.job_name(preset, group),)
 
+    def need_packages_of(self, test: ProcessTest) -> tuple[str, ...]:
+        if npm.PROGRAM not in test.programs:
+            return ()
+        self.needs_npm = True
+        return (npm.JOB,)
+
     def jobs(self) -> list[Job]:
         def rank(key: tuple[str, str]) -> int:
             return [*self.ORDER, " ".join(key)].index(" ".join(key))
-        return [builds.job(*key, sorted(self.groups[key])) for key in sorted(self.groups, key=rank)]
+        made = [builds.job(*key, sorted(self.groups[key])) for key in sorted(self.groups, key=rank)]
+        return [npm.job(), *made] if self.needs_npm else made
 
 
 @dataclass(frozen=True)
@@ -220,7 +228,8 @@ def transcript_part(name: str, preset: str, targets: list[str]) -> Part:
 def process_part(name: str, preset: str, is_interop: bool) -> Part:
     def jobs(size: Size, needs: Builds) -> list[Job]:
         env = {"BANYAN_SERVER": str(server(preset))} | size.environment()
-        made = [process_tests.job_of(test, name, env, needs.need(preset, "programs", PROGRAMS))
+        made = [process_tests.job_of(test, name, env, needs.need(preset, "programs", PROGRAMS) +
+                                     needs.need_packages_of(test))
                 for test in all_process_tests()
                 if (test.area == "interop") == is_interop and size.takes(test)]
         for job in made if preset != "checked" else []:

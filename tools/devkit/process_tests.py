@@ -30,7 +30,7 @@ class ProcessTest:
     name: str
     limit_s: float
     peers: list[str]     # of peers.PACKAGES
-    programs: list[str]  # that it starts: ours, besides the server, and the browser
+    programs: list[str]  # that it starts: ours, besides the server, the browser and npm
     modules: list[str]   # the Python files that it imports, its own among them
     crashes_on_purpose: bool
 
