@@ -236,3 +236,18 @@ def test_a_signal_waits_for_a_node_with_paused_ticks(nodes: Nodes):
     node.process.terminate()
     node.client().send("DEBUG", "PAUSE-CRON", 0)  # the node may end before it has replied
     assert node.process.wait(20) == 0
+
+
+def test_a_signal_waits_for_the_first_append_only_file_but_not_for_ever(nodes: Nodes):
+    node = nodes.banyan(rdb_key_save_delay=1_000_000, shutdown_timeout=1)
+    node.client().pipeline([("SET", number, number) for number in range(200)])
+    node.call("CONFIG", "SET", "appendonly", "yes")
+    node.process.terminate()
+    wait_until(lambda: "the shutdown is cancelled" in node.log(), "it gives up")
+    assert node.call("SET", "later", 1) == "OK"
+    node.call("CONFIG", "SET", "shutdown-timeout", 60)
+    node.process.terminate()
+    wait_until(lambda: node.log().count("Delaying the shutdown") == 2, "it waits again")
+    node.client().send("CONFIG", "SET", "rdb-key-save-delay", 0)
+    assert node.process.wait(60) == 0
+    assert node.start("--appendonly", "yes").call("DBSIZE") == 201

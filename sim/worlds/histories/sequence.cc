@@ -131,8 +131,10 @@ void Sequence::stop(std::size_t server) {
   World& world = group_.world();
   vouched_.at(server) |= group_.copy_of(server);
   world.signal(group_.node(server), Signal::terminate);
-  for (const Instant end = world.now() + kRecoveryMax; group_.is_up(server); run_for(kLook))
-    CHECK(world.now() < end);
+  const Instant end = world.now() + kRecoveryMax;
+  while (group_.is_up(server) && world.now() < end) run_for(kLook);
+  if (group_.is_up(server)) fmt::print(stderr, "{}\n", logs());
+  CHECK(!group_.is_up(server));
   is_recent_.at(server) = true;
   group_.options(server).loads_slowly = false;
 }

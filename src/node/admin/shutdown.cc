@@ -46,9 +46,14 @@ void Shutdown::start(const ShutdownRequest& request, std::move_only_function<voi
   pause_writes();
   const std::chrono::seconds timeout = node_.settings().process.shutdown_timeout;
   const bool lag = !request.now && timeout.count() > 0 && replicas_lag();
-  if (!lag && !request.at_tick) return finish();
+  const bool awaits_file = !request.now && timeout.count() > 0 && file_lags();
+  if (!lag && !awaits_file && !request.at_tick) return finish();
   state_ = State::waiting_for_replicas;
   deadline_ = node_.main_worker().loop().now() + timeout;
+  if (awaits_file)
+    node_.logger().notice(
+        "Delaying the shutdown until the append-only file is complete, for at most "
+        "shutdown-timeout.");
   if (!lag) return;
   node_.logger().notice(
       "Delaying the shutdown until the replicas have caught up, for at most shutdown-timeout.");
@@ -74,6 +79,12 @@ bool Shutdown::replicas_lag() const {
   });
 }
 
+// A client gets an error and can try again, but the sender of a signal would wait in vain.
+bool Shutdown::file_lags() const {
+  return request_.by_signal && !request_.force && !node_.policy().is_replica &&
+         node_.aof().is_enabled() && !node_.aof().is_complete();
+}
+
 Duration Shutdown::left() const {
   return is_waiting() ? std::max(Duration{0}, deadline_ - node_.main_worker().loop().now())
                       : Duration{0};
@@ -82,7 +93,7 @@ Duration Shutdown::left() const {
 void Shutdown::tick() {
   departure_.tick();
   if (!is_waiting()) return;
-  if (!replicas_lag() || node_.main_worker().loop().now() >= deadline_) finish();
+  if (!(replicas_lag() || file_lags()) || node_.main_worker().loop().now() >= deadline_) finish();
 }
 
 void Shutdown::report_replicas() const {

@@ -53,6 +53,7 @@ class Shutdown {
   void start(const ShutdownRequest& request, std::move_only_function<void()> failed);
   void pause_writes();
   bool replicas_lag() const;
+  bool file_lags() const;
   void report_replicas() const;
   bool must_save() const;
   void finish();
