@@ -131,9 +131,7 @@ function(banyan_program name library)
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} banyan_${library})
   banyan_use_headers(${name})
-  if(has_cold_code)
-    target_compile_options(${name} PRIVATE -O1)
-  endif()
+  target_compile_options(${name} PRIVATE ${cold_level})
 endfunction()
 
 # banyan_second_name(program name): a link to the program, which acts by the name under which it is called.

@@ -9,7 +9,10 @@ set(cold_folders config options http curl protocols/sentinel protocols/migration
   operations deploy deploy/yaml programs/deploy programs/operator
   programs/dashboard/store programs/dashboard/alerts programs/banyan programs/banyan/doctor programs/banyan/takeover)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang refuses parsed headers of another level
-  set(has_cold_code ON)
+  set(cold_level -O1)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    list(APPEND cold_level -munroll-only-small-loops)  # as with -O2, or gcc would refuse them too
+  endif()
 endif()
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
@@ -23,8 +26,8 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library 
 
 # banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
 function(banyan_optimise folder)
-  if(has_cold_code AND folder IN_LIST cold_folders)  # without the three passes, gcc is about a tenth faster
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 -fno-tree-pta -fno-dse -fno-ipa-modref)
+  if(cold_level AND folder IN_LIST cold_folders)  # without the three passes, gcc is about a tenth faster
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS ${cold_level} -fno-tree-pta -fno-dse -fno-ipa-modref)
   elseif(BANYAN_SANITIZE MATCHES "address" AND folder IN_LIST inner_folders)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
     set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # clang refuses those of another level

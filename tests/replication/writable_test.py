@@ -56,7 +56,8 @@ def test_a_restart_before_the_promotion_does_not_hide_the_writes(nodes: Nodes):
         else:
             replica.start()
         primary.follow(replica)
-        assert primary.call("MGET", "copied", "local") == [b"1", b"1"], (appendonly, starts_as_replica)
+        assert primary.call("MGET", "copied", "local") == [b"1", b"1"], \
+            (appendonly, starts_as_replica)
 
 
 def test_without_such_writes_the_former_primary_resumes(nodes: Nodes):

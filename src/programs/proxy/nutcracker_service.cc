@@ -121,8 +121,10 @@ class Service {
   void log(int level, const std::string& text) {
     if (level > os::log_level()) return;
     const UnixMs now = env_.unix_ms();
-    env_.write_log_line(fmt::format("[{:%Y-%m-%d %H:%M:%S}.{:03}] {}\n", fmt::localtime(now / 1000),
-                                    now % 1000, text));
+    const std::time_t seconds = now / 1000;
+    std::tm local{};
+    ::localtime_r(&seconds, &local);
+    env_.write_log_line(fmt::format("[{:%Y-%m-%d %H:%M:%S}.{:03}] {}\n", local, now % 1000, text));
   }
 
   const NutcrackerOptions options_;
