@@ -45,6 +45,12 @@ if(BANYAN_SANITIZE)
   add_compile_options(-fsanitize=${BANYAN_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${BANYAN_SANITIZE})
 endif()
+# The package and the archive bring libraries along in lib/banyan. The older kind of search path also holds for the libraries
+# that those need. It is the same in the build, where CMake would otherwise add empty entries, which mean the working directory.
+list(PREPEND CMAKE_INSTALL_RPATH "$ORIGIN/../lib/banyan")
+set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
+set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+add_link_options(LINKER:--disable-new-dtags)
 find_program(MOLD mold)
 if(MOLD AND CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)  # a test run links a hundred programs

@@ -24,6 +24,9 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/vip/keepalived.conf ${PROJECT_SOUR
 # banyan_page(file folder source words...): the file `source`, or what the program `source` prints; compressed if the name
 # ends in .gz.
 function(banyan_page file folder source)
+  if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
+    return()  # the programs that print the pages cannot run here
+  endif()
   set(page ${PROJECT_BINARY_DIR}/pages/${file})
   string(REGEX REPLACE "\\.gz$" "" plain ${page})
   set(compress "")

@@ -11,6 +11,14 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION /usr/share/doc/bany
 install(FILES ${packaging}/logrotate DESTINATION /etc/logrotate.d RENAME banyan ${system})
 set(conffiles "/etc/logrotate.d/banyan\n")
 
+# Each release of Debian has another, incompatible version of these two, so the package has its own copies.
+get_target_property(fmt_library fmt::fmt LOCATION)
+foreach(library ${fmt_library} ${BANYAN_yaml-cpp_LIBRARY})
+  string(REGEX REPLACE "[.]so.*" ".so.*" versions ${library})
+  file(GLOB files ${versions})
+  install(FILES ${files} DESTINATION /usr/lib/banyan ${system})
+endforeach()
+
 # banyan_service(program configuration own options...): packaging/CONFIGURATION.conf, and the services that run the program
 # with it: one (NAME.service), and one for each further port (NAME@.service). The program tells systemd when it is ready.
 # `own` are lines of its units alone.

@@ -1,7 +1,8 @@
-"""A Debian 12 with nothing on it, in a folder: for trying what people install. It takes packages
+"""A Debian with nothing on it, in a folder: for trying what people install. It takes packages
 from where this machine takes them. boot() starts its systemd, in a network of its own."""
 import fcntl
 import os
+import platform
 import shlex
 import shutil
 import subprocess
@@ -11,7 +12,8 @@ from .net import Space, ip
 from .nodes import Skip
 from .wait import wait_until
 
-CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "banyan-bare/debian12.tar"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "banyan-bare"
+SUITES = {12: "bookworm", 13: "trixie"}
 DEVICES = "null zero full random urandom tty"
 # In a mount namespace of its own: nothing of it is left when the last process has ended.
 MOUNTS = f"""set -e
@@ -39,30 +41,39 @@ PATHS = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 ENVIRONMENT = f"env -i HOME=/root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive {PATHS}"
 
 
-def base() -> Path:
+def sources_for(suite: str) -> str:
+    """This machine's sources of Debian, for another release."""
+    own = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    texts = [path.read_text() for path in sorted(Path("/etc/apt/sources.list.d").glob("*.sources"))]
+    return "\n".join(text.replace(own, suite) for text in texts if own in text)
+
+
+def base(version: int) -> Path:
     """Made once, by mmdebstrap."""
     if os.getuid() != 0:
         raise Skip("needs root")
-    CACHE.parent.mkdir(parents=True, exist_ok=True)
-    with CACHE.with_suffix(".lock").open("w") as lock:
+    made = CACHE / f"debian{version}.tar"
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with made.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # proofs run side by side
-        if CACHE.exists():
-            return CACHE
+        if made.exists():
+            return made
         if not shutil.which("mmdebstrap"):
             raise Skip("mmdebstrap is not installed")
-        part = CACHE.with_suffix(".part")
-        sources = sorted(Path("/etc/apt/sources.list.d").glob("*.sources"))
+        part, sources = made.with_suffix(".part"), made.with_suffix(".sources")
+        sources.write_text(sources_for(SUITES[version]))
         subprocess.run(["mmdebstrap", "--quiet", "--format=tar", "--variant=minbase",
-                        "--include=ca-certificates,systemd-sysv", "bookworm", part, *sources],
-                       check=True)
-        part.rename(CACHE)
-    return CACHE
+                        "--include=ca-certificates,systemd-sysv", SUITES[version], part,
+                        *([sources] if sources.read_text() else [])], check=True)
+        part.rename(made)
+    return made
 
 
 class Bare:
     """With `like`, it begins as a copy of that one, which must not run."""
 
-    def __init__(self, folder: Path, space: Space | None = None, like: "Bare | None" = None):
+    def __init__(self, folder: Path, space: Space | None = None, like: "Bare | None" = None,
+                 version: int = 12):
         self.root, self.space = folder, space or Space()
         self.systemd: subprocess.Popen | None = None
         self.group: Path | None = None  # of its processes
@@ -70,7 +81,7 @@ class Bare:
             subprocess.run(["cp", "-a", like.root, folder], check=True)
             return
         folder.mkdir()
-        subprocess.run(["tar", "-C", folder, "-xf", base()], check=True)
+        subprocess.run(["tar", "-C", folder, "-xf", base(version)], check=True)
         for name in ("resolv.conf", "hosts"):
             shutil.copy(f"/etc/{name}", folder / "etc" / name)
         for path in Path("/etc/apt/apt.conf.d").iterdir():

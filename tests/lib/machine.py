@@ -22,6 +22,10 @@ class Machine(Bare):
         self.run("apt-get update -q && apt-get install -yq --download-only /packages/banyan_*.deb "
                  + " ".join(more))
 
+    def prepare_previous(self) -> None:
+        """An earlier release may depend on other libraries."""
+        self.run("apt-get install -yq --download-only /packages/previous/banyan_*.deb")
+
     def install(self, folder: str = "/packages") -> str:
         return self.shell(f"apt-get install -yq {folder}/banyan_*.deb")
 
@@ -33,9 +37,11 @@ class Machine(Bare):
         wait_until(lambda: self.call(port, "PING") == "PONG", f"port {port} answers", 20)
 
 
-def running(nodes: Nodes, *more: str) -> Machine:
-    machine = Machine(nodes.folder / "machine")
+def running(nodes: Nodes, *more: str, version: int = 12) -> Machine:
+    machine = Machine(nodes.folder / "machine", version=version)
     machine.prepare(*more)
+    if version == 12:
+        machine.prepare_previous()
     machine.boot()
     return machine
 

@@ -81,8 +81,8 @@ def test_pages_completion_and_doctor_work_where_it_is_installed(nodes: Nodes):
 test_pages_completion_and_doctor_work_where_it_is_installed.limit_s = 120
 
 
-def test_a_sentinel_group_replaces_its_primary(nodes: Nodes):
-    machine = running(nodes)
+def test_a_sentinel_group_replaces_its_primary(nodes: Nodes, version=12):
+    machine = running(nodes, version=version)
     try:
         machine.install()
         machine.shell("systemctl start banyan@6380 banyan@6381")
@@ -117,7 +117,12 @@ def test_a_sentinel_group_replaces_its_primary(nodes: Nodes):
         machine.close()
 
 
+def test_a_sentinel_group_replaces_its_primary_on_debian_13(nodes: Nodes):
+    test_a_sentinel_group_replaces_its_primary(nodes, 13)
+
+
 test_a_sentinel_group_replaces_its_primary.limit_s = 180
+test_a_sentinel_group_replaces_its_primary_on_debian_13.limit_s = 180
 
 
 def test_proxies_relays_and_dashboards_are_services(nodes: Nodes):

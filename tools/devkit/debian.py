@@ -4,7 +4,7 @@ import subprocess
 from dataclasses import replace
 from pathlib import Path
 
-from . import builds, image, packages, process_tests
+from . import archive, builds, image, packages, process_tests
 from .common import BUILD, ROOT, DevError, Tally, run, say
 from .programs import parser
 from .schedule import Lane, Schedule, total_of
@@ -34,16 +34,21 @@ def make(number: int, folder: Path) -> list[Path]:
 
 
 def package_command(words: list[str]) -> int:
-    options = parser("package", "Builds the Debian packages banyan and libbanyan-dev, a container "
-                                "image, and the files that install the operator.")
+    options = parser("package", "Builds the Debian packages banyan and libbanyan-dev, an archive "
+                                "of the programs, a container image, and the files that install "
+                                "the operator.")
     options.add_argument("--image", default=image.default_name(),
                          help="the name of the image, with the registry that it will be in")
     options.add_argument("--prove", action="store_true",
-                         help="then try them on bare systems of Debian 12 (root; some minutes)")
+                         help="then try them on bare systems of Debian 12 and 13 (root; minutes)")
+    options.add_argument("--previous", type=Path, metavar="DEB",
+                         help="the proofs upgrade from this package, such as the last release")
     options.add_argument("--filter", default="", help="only proofs with this in their name")
     chosen = options.parse_args(words)
+    if chosen.previous and not chosen.prove:
+        options.error("--previous needs --prove")
     if chosen.prove:
-        tally = prove(chosen.filter)
+        tally = prove(chosen.filter, chosen.previous)
         say(tally.line())
         return 1 if tally.failed else 0
     made = make_current(chosen.image)
@@ -54,16 +59,22 @@ def package_command(words: list[str]) -> int:
 def make_current(image_name: str) -> list[Path]:
     packages.install("run", "package")
     made = make(revision(), FOLDER) + image.make(BUILD / "release/bin", FOLDER, image_name)
+    made.append(archive.make(BUILD / "release", FOLDER))
     for path in made:
         say(str(path.relative_to(ROOT)))
     return made
 
 
-def prove(wanted: str) -> Tally:
+def prove(wanted: str, previous: Path | None = None) -> Tally:
     """Builds the packages and runs the proofs with `wanted` in their names."""
+    earlier = previous.read_bytes() if previous else None  # it may lie where the new ones will
     make_current(image.default_name())
     packages.install("prove", "kubernetes")
-    make(revision() - 1, FOLDER / "previous")  # to upgrade from
+    if earlier is None:
+        make(revision() - 1, FOLDER / "previous")  # to upgrade from
+    else:
+        (FOLDER / "previous").mkdir()
+        (FOLDER / "previous/banyan_previous.deb").write_bytes(earlier)
     tests = process_tests.discover(sorted(ROOT.glob("tests/packages/*_proof.py")), wanted)
     env = {"BANYAN_PACKAGES": str(FOLDER)}
     jobs = [process_tests.job_of(test, "proofs", env) for test in tests]

@@ -33,6 +33,17 @@ def output_of(*words: str | Path) -> str:
     return subprocess.run(words, capture_output=True, text=True).stdout
 
 
+def libraries_of(program: Path) -> set[Path]:
+    return set(map(Path, re.findall(r"\s(/\S+) \(0x", output_of("ldd", program))))
+
+
+def licences_of(files: set[Path]) -> set[Path]:
+    """Those of the packages that these files come from."""
+    owners = output_of("dpkg-query", "--search", *(f"*/{path.name}" for path in files))
+    return {licence for line in owners.splitlines()
+            if (licence := Path("/usr/share/doc", line.partition(":")[0], "copyright")).exists()}
+
+
 def add_file(root: Path, source: Path) -> None:
     """Puts a file of this system at the same path."""
     target = root / source.relative_to("/")
@@ -46,13 +57,11 @@ def add_programs(root: Path, programs: list[Path]) -> None:
     taken = {path for path in programs if path.is_relative_to("/usr")}
     for program in programs:
         subprocess.run(["strip", "-o", root / "usr/bin" / program.name, program], check=True)
-        taken |= set(map(Path, re.findall(r"\s(/\S+) \(0x", output_of("ldd", program))))
+        taken |= libraries_of(program)
     for library in taken - set(programs):
         add_file(root, library)
-    owners = output_of("dpkg-query", "--search", *(f"*/{path.name}" for path in taken))
-    for package in {line.partition(":")[0] for line in owners.splitlines()}:
-        if (licence := Path("/usr/share/doc", package, "copyright")).exists():
-            add_file(root, licence)
+    for licence in licences_of(taken):
+        add_file(root, licence)
 
 
 def fill_root(root: Path, programs: Path) -> None:
