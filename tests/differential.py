@@ -9,7 +9,8 @@ DEBUG DIGEST. The same seed gives the same commands.
 
 The reference is redis-server, or with --peer the current Redis or Valkey. Each of those is also a
 replica of our server, and has a replica of ours. After each round the replicas must hold what
-their primaries hold, and after some rounds they take a new snapshot and are compared again.
+their primaries hold, and after some rounds they take a new snapshot and are compared again. With
+--twin, the same is done with another build of our own server, and the digests must be equal too.
 """
 import argparse
 import os
@@ -28,7 +29,7 @@ from devkit.common import Tally, failure, say
 from lib import own_network, peers
 from lib.compare import PARTS_FROM, agree, plain
 from lib.digest import first_difference
-from lib.followers import Follower
+from lib.followers import Follower, Twin
 from lib.generate import Command, Generator, read_table, tokens_in, without_tokens
 from lib.nodes import Node, Nodes, Skip
 from lib.random_scripts import random_script
@@ -285,6 +286,7 @@ class Rig:
 
     def again(self, seed: int) -> str:
         peer = f" --peer {self.options.peer}" if self.options.peer else ""
+        peer += f" --twin {self.options.twin}" if self.options.twin else ""
         return f"./dev differential --seed {seed} --commands {ROUND} " \
                f"--families {','.join(self.options.families)}{peer}"
 
@@ -333,15 +335,17 @@ def common_commands(ours: Client, theirs: Client, families: list[str]) -> list[C
 
 def start_servers(nodes: Nodes, options: argparse.Namespace) -> tuple[Node, Node, list[Follower]]:
     settings, peer = options.settings, options.peer
-    if not peer:
+    if not peer and not options.twin:
         return nodes.banyan(**settings), nodes.redis(**settings), []
-    if not peers.server(peer).exists():
+    if peer and not peers.server(peer).exists():
         raise Skip(f"the peer {peer} is not installed; ./dev setup installs it")
     settings = {**settings, "repl-diskless-sync-delay": 0}
-    ours, theirs = nodes.banyan(**settings), nodes.start(peers.server(peer), settings)
+    name, program = (peer, peers.server(peer)) if peer else ("the twin", options.twin.absolute())
+    ours, theirs = nodes.banyan(**settings), nodes.start(program, settings)
+    kind = Follower if peer else Twin
     return ours, theirs, [
-        Follower(nodes, f"{peer} as our replica", ours, nodes.start(peers.server(peer), settings)),
-        Follower(nodes, f"our replica of {peer}", theirs, nodes.banyan(**settings))]
+        kind(nodes, f"{name} as our replica", ours, nodes.start(program, settings)),
+        kind(nodes, f"our replica of {name}", theirs, nodes.banyan(**settings))]
 
 
 def run(nodes: Nodes, options: argparse.Namespace) -> Tally:
@@ -372,6 +376,8 @@ def main() -> int:
                            type=lambda text: set(text.split(",")), help="commands to leave out")
     arguments.add_argument("--peer", choices=["redis", "valkey"], default="",
                            help="the reference is Redis 8.8 or Valkey 9.1, not redis-server")
+    arguments.add_argument("--twin", type=Path, metavar="PROGRAM",
+                           help="the reference is this banyan-server, such as one for ARM")
     arguments.add_argument("--server", help="our server program")
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     options = arguments.parse_args()

@@ -34,3 +34,13 @@ class Follower:
         self.copies = self.copies_sent()
         wait_until(lambda: "state=online" in self.primary.info("replication").get("slave0", ""),
                    "the primary sends its stream")
+
+
+class Twin(Follower):
+    """Both servers are builds of ours, so they have the same DEBUG DIGEST."""
+
+    def difference(self) -> str:
+        if found := super().difference():
+            return found
+        digests = [client.call("DEBUG", "DIGEST") for client in self.clients]
+        return f"the digests differ: {digests}" if digests[0] != digests[1] else ""

@@ -1,9 +1,11 @@
 """./dev build: configuring and building the presets of CMakePresets.json."""
 import json
+import os
+import subprocess
 import sys
 
 from . import arm
-from .common import BUILD, CPUS, ROOT, DevError, Tally, run, say
+from .common import BUILD, CPUS, ROOT, DevError, Progress, Tally, run, say
 from .schedule import Job
 
 PRESETS = ROOT / "CMakePresets.json"
@@ -30,12 +32,28 @@ def configure(preset: str) -> None:
     made_of.write_bytes(PRESETS.read_bytes())
 
 
+def follow(words: list[str], preset: str) -> int:
+    """Runs ninja and reports its progress. The rest of its output is shown only after a failure."""
+    progress, said = Progress(), []
+    with subprocess.Popen(words, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, errors="replace",
+                          env=os.environ | {"NINJA_STATUS": "step %f of %t: "}) as ninja:
+        for line in ninja.stdout or ():
+            if line.startswith("step "):
+                progress.report(f"building {preset}, {line.partition(':')[0]}")
+            else:
+                said.append(line)
+    if ninja.returncode != 0:
+        say("".join(said)[-8000:])
+    return ninja.returncode
+
+
 def build(preset: str, targets: list[str] | None = None, is_quiet: bool = False) -> None:
     """Builds the targets, or everything, of one preset."""
     configure(preset)
-    if run(["flock", f"build/{preset}/{LOCK}", "nice", "ninja", f"-j{CPUS}", "-C",
-            f"build/{preset}", *(targets or [])],
-           quiet=is_quiet or not sys.stdout.isatty()) != 0:
+    words = ["flock", f"build/{preset}/{LOCK}", "nice", "ninja", f"-j{CPUS}", "-C",
+             f"build/{preset}", *(targets or [])]
+    if (follow(words, preset) if is_quiet or not sys.stdout.isatty() else run(words)) != 0:
         raise DevError(f"the {preset} build failed")
 
 

@@ -68,7 +68,7 @@ CHECKS: dict[str, Callable[[], bool]] = {
     "tools": tools_tests,
     "pages": pages.are_fresh,
 }
-NAMES = [*CHECKS, "tidy"]
+NAMES = [*CHECKS, *lint.READERS]
 
 
 def run_check(name: str) -> Tally:
@@ -83,9 +83,10 @@ def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ..
     jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else (),
                 lane=Lane.waiting if name == "tools" else Lane.computing,
                 guess_s=100 if name == "headers" else 10, command=f"./dev check {name}")
-            for name in names if name != "tidy"]
-    if "tidy" in names:
-        jobs += lint.tidy_jobs(None if changed is None else lint.cpp_files(changed))
+            for name in names if name in CHECKS]
+    files = None if changed is None else lint.cpp_files(changed)
+    for name, reader in lint.READERS.items():
+        jobs += lint.jobs_for(files, reader) if name in names else []
     return jobs
 
 

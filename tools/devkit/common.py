@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import select
+import shutil
 import signal
 import subprocess
 import sys
@@ -98,8 +99,12 @@ def overheard() -> Iterator[list[str]]:
 
 
 def say(text: str) -> None:
-    """Prints a line. If the output is closed (./dev up | head), the work goes on without it."""
     getattr(_listener, "said", []).append(text)
+    show(text)
+
+
+def show(text: str) -> None:
+    """Prints a line. If the output is closed (./dev up | head), the work goes on without it."""
     try:
         print(text + "\n", end="", flush=True)  # in one piece: other threads print too
     except BrokenPipeError:
@@ -212,6 +217,8 @@ def run_counted(args: list, name: str, limit_s: float, env: dict[str, str] | Non
 
 def git(*words: str) -> list[str]:
     """The lines that git prints; none when it fails, as for a branch that a clone lacks."""
+    if not shutil.which("git"):
+        return []
     done = subprocess.run(["git", "-c", "core.quotePath=false", *words], cwd=ROOT,
                           capture_output=True, text=True)
     return done.stdout.splitlines() if done.returncode == 0 else []
@@ -235,6 +242,19 @@ class Stopwatch:
 
     def __str__(self) -> str:
         return f"{self.seconds():.1f} s"
+
+
+class Progress:
+    """Says how far long work has come, but not more often than twice a minute."""
+    EVERY_S = 30
+
+    def __init__(self) -> None:
+        self.silence = Stopwatch()
+
+    def report(self, text: str) -> None:
+        if self.silence.seconds() >= self.EVERY_S:
+            show(f"...   {text}")
+            self.silence = Stopwatch()
 
 
 def fail_hard(message: str) -> None:

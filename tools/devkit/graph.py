@@ -91,8 +91,11 @@ class Graph:
     def programs(self) -> list[str]:
         return sorted(name.removeprefix("bin/") for name in self.inputs if name.startswith("bin/"))
 
+    def unit_tests(self) -> list[str]:
+        return [name for name in self.programs() if name.endswith("_test")]
+
 
 @cache
-def load() -> Graph:
-    builds.reconfigure_if_stale(PRESET)
-    return Graph(BUILD / PRESET / "build.ninja")
+def load(preset: str = PRESET) -> Graph:
+    builds.reconfigure_if_stale(preset)
+    return Graph(BUILD / preset / "build.ninja")

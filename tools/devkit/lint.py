@@ -1,5 +1,6 @@
 """The linters: clang-tidy, flake8 and mypy. ./dev check and ./dev test run clang-tidy on new and
-changed code, ./dev lint on everything.
+changed code, ./dev lint on everything. They also let a new GCC for ARM parse the same files, which
+finds most of what would break the build on other platforms.
 
 Most of clang-tidy's time goes into headers, so it reads the wanted files of each batch
 (cmake/batches.cmake) together. The user's cache folder remembers the files that were fine; a file
@@ -10,20 +11,20 @@ import json
 import re
 import shlex
 import tempfile
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
 
 from cpp_text import without_prose
 
-from . import builds, graph
+from . import builds, graph, peers
 from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict
 from .schedule import Job, Schedule
 
 CLANG_TIDY = "clang-tidy-16"
 MARKS = CACHE / "lint"
-PART = "check:tidy"
+CROSS_COMPILER = "cross-compiler"  # of peers.PACKAGES
 
 
 def first_includes(source: Path) -> str:
@@ -64,6 +65,34 @@ class Unit:
         return re.sub(r'#include "(.*)"\n', replace, self.path.read_text())
 
 
+@dataclass(frozen=True)
+class Reader:
+    """A program that judges C++ files."""
+    name: str  # of its check
+    rules: Callable[[], str]
+    command: Callable[[str, tuple[str, ...]], list[str]]  # for a file and the options of its unit
+    peer: str = ""
+
+
+def tidy_command(file: str, options: tuple[str, ...]) -> list[str]:
+    return [CLANG_TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}", file, "--", *options]
+
+
+def cross_command(file: str, options: tuple[str, ...]) -> list[str]:
+    """It has the newest fmt. The headers of the other libraries are those of this machine."""
+    prefix = peers.prefix(CROSS_COMPILER)
+    folders = [prefix / "include", "/usr/include", *Path("/usr/include").glob("*-linux-gnu")]
+    return [f"{prefix}/bin/aarch64-conda-linux-gnu-g++", "-fsyntax-only", "-w", file,
+            *(each for each in options if not each.startswith(("-W", "-fsanitize", "-D__"))),
+            *(f"-idirafter{folder}" for folder in folders)]
+
+
+TIDY = Reader("tidy", lambda: (ROOT / ".clang-tidy").read_text(), tidy_command)
+PORTABLE = Reader("portable", lambda: str(peers.PACKAGES[CROSS_COMPILER]), cross_command,
+                  CROSS_COMPILER)
+READERS = {reader.name: reader for reader in (TIDY, PORTABLE)}
+
+
 def units() -> list[Unit]:
     builds.reconfigure_if_stale(graph.PRESET)
     commands = json.loads((BUILD / graph.PRESET / "compile_commands.json").read_text())
@@ -76,9 +105,9 @@ def digest(path: Path) -> bytes:
     return hashlib.sha256(without_prose(path.read_text()).encode()).digest()
 
 
-def mark(source: Path) -> Path:
+def mark(source: Path, reader: Reader = TIDY) -> Path:
     """The empty file in the cache that says: this source, with these headers, was fine."""
-    state = hashlib.sha256((ROOT / ".clang-tidy").read_bytes())
+    state = hashlib.sha256(reader.rules().encode())
     for path in sorted(graph.files_of(source)):
         state.update(digest(path))
     return MARKS / state.hexdigest()
@@ -98,40 +127,43 @@ def sources_for(files: Iterable[Path], known: list[Path]) -> set[Path]:
     return wanted
 
 
-def tidy(unit: Unit, sources: list[Path]) -> Tally:
-    marks = [mark(source) for source in sources]  # before the run: a file may be edited meanwhile
+def read(reader: Reader, unit: Unit, sources: list[Path]) -> Tally:
+    if reader.peer and not peers.provide(reader.peer):
+        return Tally(skipped=1, remarks=[peers.how_to_get(reader.peer)])
+    part = f"check:{reader.name}"
+    marks = [mark(source, reader) for source in sources]  # now: a file may be edited meanwhile
     with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=unit.path.parent if unit.is_batch()
                                      else None) as batch:
         if unit.is_batch():
             batch.write(unit.text_with(sources))
             batch.flush()
-        is_fine = run([CLANG_TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
-                       batch.name if unit.is_batch() else unit.path, "--", *unit.options],
-                      quiet=True) == 0
+        file = batch.name if unit.is_batch() else str(unit.path)
+        is_fine = run(reader.command(file, unit.options), quiet=True) == 0
     if is_fine:
         MARKS.mkdir(parents=True, exist_ok=True)
         for path in marks:
             path.touch()
-    return verdict(PART, True) if is_fine else failure(f"{PART} {sources[0].relative_to(ROOT)}")
+    return verdict(part, True) if is_fine else failure(f"{part} {sources[0].relative_to(ROOT)}")
 
 
-def tidy_jobs(files: list[Path] | None) -> list[Job]:
+def jobs_for(files: list[Path] | None, reader: Reader = TIDY) -> list[Job]:
     """Jobs that read these C++ files, or all, as far as they are not known to be fine."""
     if files == []:
         return []
     all_units = units()
     known = [source for unit in all_units for source in unit.sources()]
     wanted = set(known) if files is None else sources_for(files, known)
-    jobs = []
+    jobs, part = [], f"check:{reader.name}"
     for unit in all_units:
-        unread = [each for each in unit.sources() if each in wanted and not mark(each).exists()]
+        unread = [each for each in unit.sources()
+                  if each in wanted and not mark(each, reader).exists()]
         if unread:
             more = f" and {len(unread) - 1} more" if unread[1:] else ""
-            jobs.append(Job(f"{PART} {unread[0].relative_to(ROOT)}{more}",
-                            partial(tidy, unit, unread), PART, guess_s=10 + 2 * len(unread),
-                            command="./dev check tidy"))
-    return jobs or [Job(f"{PART} (all {len(wanted)} files are known to be fine)",
-                        partial(verdict, PART, True), PART)]
+            jobs.append(Job(f"{part} {unread[0].relative_to(ROOT)}{more}",
+                            partial(read, reader, unit, unread), part, guess_s=10 + 2 * len(unread),
+                            command=f"./dev check {reader.name}"))
+    return jobs or [Job(f"{part} (all {len(wanted)} files are known to be fine)",
+                        partial(verdict, part, True), part)]
 
 
 def cpp_files(names: list[str]) -> list[Path]:
@@ -151,7 +183,7 @@ def lint_command(words: list[str]) -> int:
     files = [(ROOT / word).resolve() for word in words]
     if missing := [word for word, path in zip(words, files) if not path.is_file()]:
         raise DevError(f"there is no file {' '.join(missing)}")
-    results = [not each.tally.failed for each in Schedule(tidy_jobs(files or None), {}).run()]
+    results = [not each.tally.failed for each in Schedule(jobs_for(files or None), {}).run()]
     results += [] if files else [flake8(), mypy()]
     say("lint: " + ("fine" if all(results) else "with findings"))
     return 0 if all(results) else 1

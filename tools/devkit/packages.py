@@ -12,7 +12,11 @@ def setup_command(_: list[str]) -> None:
 
 def install_for_tests() -> None:
     """A Node of another origin brings its own npm, and Debian's cannot stand beside it."""
-    install("run", "test", *(() if shutil.which("npm") else ("node",)))
+    try:
+        install("run", "test", *(() if shutil.which("npm") else ("node",)))
+    except DevError:
+        raise DevError("packages are missing. The whole suite needs those of Debian 12, such as "
+                       "Clang 16; ./dev test without arguments does not") from None
 
 
 def section(name: str) -> list[str]:

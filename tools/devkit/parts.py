@@ -10,14 +10,15 @@ from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
 
-from . import builds, checks, debian, graph, npm, pages, process_tests, programs
+from . import arm, builds, checks, debian, graph, npm, pages, process_tests, programs
 from .common import (BUILD, CPUS, ROOT, TIMED_OUT, Tally, count_crash, failure, run, run_counted,
                      verdict, watch)
 from .process_tests import ProcessTest
 from .schedule import Job, Lane
 
 UNIT_LIMIT_S, RUNNER_LIMIT_S = 1800, 3600  # only to end what hangs, also on a slow machine
-UNIT_PRESETS = {"asan": "asan", "unit": "checked", "tsan": "tsan"}
+UNIT_PRESETS = {"asan": "asan", "unit": "checked", "tsan": "tsan", "quick": "release",
+                "arm": arm.PRESET}
 SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
     "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
@@ -107,7 +108,7 @@ def sanitizer_prefix() -> list[str]:
 
 
 def server(preset: str) -> Path:
-    return BUILD / preset / "bin/banyan-server"
+    return (arm.EMULATED if preset == arm.PRESET else BUILD / preset / "bin") / "banyan-server"
 
 
 def uses_the_kernel(*sources: Path) -> bool:
@@ -149,17 +150,22 @@ def gtest_filter(kind: str, program: str, size: Size) -> str:
     return f"*{size.filter}*" + (f"-{':'.join(left_out)}" if left_out else "")
 
 
+def graph_for(kind: str) -> graph.Graph:
+    """The short run must work without the compiler that the preset `lint` needs."""
+    return graph.load("release") if kind == "quick" else graph.load()
+
+
 def run_unit(kind: str, program: str, size: Size, case: str = "") -> Tally:
     built = BUILD / UNIT_PRESETS[kind]
     with tempfile.TemporaryDirectory(prefix="banyan-unit-") as folder:
         report = Path(folder) / "report.json"
-        words = [*sanitizer_prefix(), built / "bin" / program,
+        words = [*(arm.EMULATOR if kind == "arm" else sanitizer_prefix()), built / "bin" / program,
                  f"--gtest_output=json:{report}", "--gtest_brief=1",
                  f"--gtest_filter={case or gtest_filter(kind, program, size)}"]
         ended = watch(words, UNIT_LIMIT_S, os.environ | size.environment())
         tally = read_gtest(report, f"{kind}:", built) if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
-        has_hung = ended.code == TIMED_OUT and uses_the_kernel(*graph.load().own_units(program))
+        has_hung = ended.code == TIMED_OUT and uses_the_kernel(*graph_for(kind).own_units(program))
         tally.add(failure(f"{kind}:{program} (exit code {ended.code})", ended.output,
                           may_be_flaky=has_hung))
     count_crash(tally, f"{kind}:{program}", ended)
@@ -172,11 +178,11 @@ def unit_part(kind: str, program: str) -> Part:
     name = f"{kind}:{program.removesuffix('_test')}"
 
     def jobs(size: Size, needs: Builds) -> list[Job]:
-        work, sources = partial(run_unit, kind, program, size), graph.load().own_units(program)
+        work, sources = partial(run_unit, kind, program, size), graph_for(kind).own_units(program)
         return [Job(name, work, run_case=work,
                     lane=Lane.waiting if uses_the_kernel(*sources) else Lane.computing,
                     after=needs.need(UNIT_PRESETS[kind], "tests", [program]),
-                    guess_s=len(graph.load().units(program)))]
+                    guess_s=len(graph_for(kind).units(program)))]
     return Part(name, jobs, program)
 
 
@@ -206,7 +212,7 @@ def transcript_job(name: str, part: str, words: list, after: tuple[str, ...], si
 
 
 def needs_server(preset: str, needs: Builds) -> tuple[str, ...]:
-    if preset == "checked":
+    if preset not in ("asan", "tsan"):
         return needs.need(preset, "programs", ["banyan-server", "banyan-proxy"])
     return needs.need(preset, "server", ["banyan-server"])
 
@@ -331,12 +337,12 @@ def proofs_jobs(size: Size, _: Builds) -> list[Job]:
 
 def all_parts(changed: list[str] | None) -> list[Part]:
     """`changed`: the files for clang-tidy; None for all."""
-    unit_programs = [name for name in graph.load().programs() if name.endswith("_test")]
     return [
         *(check_part(name, changed) for name in checks.NAMES),
         build_part("build:release", "release", "programs", ["banyan-installed"]),
         build_part("build:benchmarks", "checked", "benchmarks", benchmarks()),
-        *(unit_part(kind, program) for kind in UNIT_PRESETS for program in unit_programs),
+        *(unit_part(kind, program) for kind in ("asan", "unit", "tsan")
+          for program in graph.load().unit_tests()),
         *map(fuzz_part, programs.fuzz_targets()),
         transcript_part("transcripts", "checked", ["banyan", "proxy", "redis"]),
         transcript_part("transcripts-asan", "asan", ["banyan"]),

@@ -13,7 +13,12 @@ PACKAGES = {
     "seaweedfs": ["seaweedfs=4.18"],
     "kubernetes": ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34",
                    "coredns", "kubernetes-helm"],
+    "cross-compiler": ["gxx_impl_linux-aarch64=15", "fmt=12"],
+    "newest": ["gxx=16", "clangxx=23", "cmake", "fmt", "lua=5.1", "yaml-cpp", "openssl", "libcurl",
+               "nlohmann_json", "librdkafka", "zstd", "xxhash", "liblzf", "jemalloc", "gtest",
+               "gmock"],
 }
+ON_DEMAND = {"newest"}  # ./dev setup leaves it to ./dev test --all, because it is large
 
 
 def can_install() -> bool:
@@ -51,8 +56,15 @@ def install(peer: str) -> None:
         (folder / "complete").touch()
 
 
+def provide(peer: str) -> bool:
+    """Installs the peer if that is necessary and possible. Returns whether it is there."""
+    if not is_installed(peer) and can_install():
+        install(peer)
+    return is_installed(peer)
+
+
 def install_all() -> None:
-    missing = [peer for peer in PACKAGES if not is_installed(peer)]
+    missing = [peer for peer in PACKAGES if peer not in ON_DEMAND and not is_installed(peer)]
     if missing and not can_install():
         say(f"Tests that need {', '.join(missing)} from conda-forge will be skipped. To run them, "
             "put micromamba on the PATH and run ./dev setup again.")

@@ -56,11 +56,8 @@ def discover(files: list[Path], wanted: str = "") -> list[ProcessTest]:
 
 
 def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
-    if lacking := [peer for peer in test.peers if not peers.is_installed(peer)]:
-        if not peers.can_install():
-            return Tally(skipped=1, remarks=[peers.how_to_get(lacking[0])])
-        for peer in lacking:
-            peers.install(peer)
+    if lacking := [peer for peer in test.peers if not peers.provide(peer)]:
+        return Tally(skipped=1, remarks=[peers.how_to_get(lacking[0])])
     stopwatch = Stopwatch()
     ended = watch([sys.executable, RUNNER, "--one", f"{test.path}::{test.name}"],
                   test.limit_s * PATIENCE, os.environ | env | PYTHON)

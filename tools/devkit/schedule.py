@@ -17,7 +17,8 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from functools import partial
 
-from .common import CPUS, DevError, Stopwatch, Tally, end_children, failure, overheard, say
+from .common import (CPUS, DevError, Progress, Stopwatch, Tally, end_children, failure, overheard,
+                     say)
 from .durations import Duration
 
 LEAST_SHARE = 0.15  # of a processor: every test is busy while it starts its servers
@@ -92,7 +93,7 @@ class Schedule:
         return min(max(used, job.least_cpus), self.cpus)
 
     def run(self) -> list[Outcome]:
-        outcomes = []
+        outcomes, count, progress = [], len(self.pending), Progress()
         try:
             while self.pending or self.running:
                 self.start_what_fits()
@@ -100,6 +101,7 @@ class Schedule:
                 self.running.remove(outcome.job)
                 self.succeeded[outcome.job.name] = not outcome.tally.failed
                 outcomes.append(outcome)
+                progress.report(f"{len(outcomes)} of {count} jobs have ended")
         finally:
             end_children()  # there are none unless the run was interrupted
         return outcomes

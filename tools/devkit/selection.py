@@ -10,7 +10,7 @@ from .common import ROOT
 from .parts import Part
 from .process_tests import ProcessTest
 
-ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
+ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs", "arm-", "newest-")
 # The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
 # without it, and under ASan only one world, which the share of the seeds chooses.
 WORLD_TESTS = "unit:sim"
@@ -117,7 +117,7 @@ def is_due(part: Part, impact: Impact) -> bool | None:
                                                           f"fuzz/{name}.dict")
     if part.name == "check:headers":
         return bool(impact.sources) or impact.has("tools/check_headers.py")
-    if part.name == "check:tidy":
+    if part.name in ("check:tidy", "check:portable"):
         return any(path.suffix != ".inc" and path.exists() for path in impact.sources)
     return bool(impact.sources) or impact.changes_build if kind == "build" else None
 
@@ -206,7 +206,7 @@ def affected(candidates: list[Part], change: Change) -> Selection:
                if name == "banyan-server" or not impact.reaches_only_commands_of(name)}
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
-    slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
+    slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:", "check:portable")
     chosen = Selection([part for part in candidates
                         if (part.name == WORLD_TESTS or not part.name.startswith(slow))
                         and affects_part(impact, part, reached)],
@@ -214,9 +214,9 @@ def affected(candidates: list[Part], change: Change) -> Selection:
     if not impact.has(*TRANSCRIPT_FILES):  # then the replies of Redis cannot have changed
         chosen.targets = {"proxy", "banyan"} if "banyan-server" in reached else {"proxy"}
     if due := [part for part in candidates if part.name.startswith(slow) and is_due(part, impact)]:
-        chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test runs "
-                              "them)")
+        chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test "
+                              "--full runs them)")
     if impact.is_in_command_families:
         chosen.not_run.append("the simulations and the tests of other areas, which only use the "
-                              "changed commands (./dev test runs them)")
+                              "changed commands (./dev test --full runs them)")
     return chosen

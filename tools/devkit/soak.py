@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 
-from . import durations, flaky, parts, suite, summary
+from . import durations, flaky, parts, platforms, quick, suite, summary
 from .common import CPUS, DevError, Tally, say
 from .flaky import FlakyTest, Record
 from .schedule import Job, Lane, Schedule, total_of
@@ -80,7 +80,8 @@ def soak_flaky(options: argparse.Namespace) -> int:
 def job_of(test: FlakyTest, needs: parts.Builds) -> Job | None:
     """None if this checkout has no such test."""
     size = parts.Size(test.is_full)
-    for part in parts.all_parts([]):
+    is_quick = test.part.startswith(quick.PREFIX)
+    for part in quick.all_parts() if is_quick else parts.all_parts([]) + platforms.PARTS:
         for job in part.jobs(size, needs) if part.name == test.part else []:
             if job.name == test.job:
                 return job.only(test.case)

@@ -8,7 +8,8 @@ import argparse
 import re
 import signal
 
-from . import changes, durations, packages, parts, programs, retry, selection, summary
+from . import (changes, durations, packages, parts, platforms, programs, quick, retry, selection,
+               summary)
 from .common import DevError, Stopwatch, Tally, failure, say
 from .flaky import Record, fingerprint_of_code
 from .parts import Part, Size
@@ -29,8 +30,13 @@ def parser(name: str, about: str) -> argparse.ArgumentParser:
     size = options.add_mutually_exclusive_group()
     size.add_argument("--changed", action="store_true",
                       help="only the tests that uncommitted and unpushed changes can affect")
+    size.add_argument("--full", action="store_true",
+                      help="every test once, with assertions, sanitizers and the linters")
+    size.add_argument("--rest", action="store_true",
+                      help="--full without the process tests that the short run has")
     size.add_argument("--all", action="store_true",
-                      help="every sanitizer, all seeds, fuzz targets, mutants and package proofs")
+                      help="every sanitizer, all seeds, fuzz targets, mutants, package proofs, "
+                           "ARM and the newest compilers")
     options.add_argument("--since", metavar="COMMIT", help="count as changed what differs from it")
     options.add_argument("--filter", default="", help="only test cases with this in their name")
     options.add_argument("--rewrite", nargs="?", const="banyan-1", metavar="TARGET",
@@ -60,27 +66,45 @@ def is_named(part: Part, names: list[str], takes_all: bool) -> bool:
     return any(map(matches, names))
 
 
+def named(candidates: list[Part], options: argparse.Namespace) -> list[Part]:
+    if found := [part for part in candidates if is_named(part, options.names, options.all)]:
+        return found
+    raise DevError(f"no part is called {' or '.join(options.names)}: ./dev test --list")
+
+
+def names_quick_parts(options: argparse.Namespace) -> bool:
+    return bool(options.names) and all(name.startswith(quick.PREFIX) for name in options.names)
+
+
+def is_short(options: argparse.Namespace) -> bool:
+    """An option that picks tests picks among all of them."""
+    return not (is_narrowed(options) or options.full or options.rest or options.all or options.list)
+
+
 def select(options: argparse.Namespace) -> Selection:
+    if names_quick_parts(options):
+        return Selection(named(quick.all_parts(), options))
+    if any(name.startswith(quick.PREFIX) for name in options.names):
+        raise DevError("the parts of the short run cannot be named together with others")
     if options.since:
         change = changes.since(options.since)
     else:
         change = changes.unpushed() if options.changed else changes.unverified()
-    candidates = parts.all_parts(None if options.all else change.files)
+    candidates = parts.all_parts(None if options.all else change.files) + platforms.PARTS
     if options.names:
-        candidates = [part for part in candidates if is_named(part, options.names, options.all)]
-        if not candidates:
-            raise DevError(f"no part is called {' or '.join(options.names)}: ./dev test --list")
+        candidates = named(candidates, options)
     if options.changed:
         count = len(change.files) + len(change.reworded)
         say(f"{count} files have changed since {change.since}")
         return selection.affected(candidates, change) if count else Selection()
     if options.all or options.names or options.list:
         return Selection(candidates)
-    return selection.usual(candidates, change)
+    full = selection.usual(candidates, change)
+    return quick.rest_of(full) if options.rest else full
 
 
 def is_full(options: argparse.Namespace) -> bool:
-    return options.all or bool(options.names)
+    return options.all or bool(options.names) and not names_quick_parts(options)
 
 
 def is_narrowed(options: argparse.Namespace) -> bool:
@@ -90,7 +114,7 @@ def is_narrowed(options: argparse.Namespace) -> bool:
 
 def is_whole(options: argparse.Namespace) -> bool:
     """Whether the run checks all that is new, so that later runs need not check it again."""
-    return not is_narrowed(options)
+    return not is_narrowed(options) and not is_short(options)
 
 
 def jobs_of(chosen: Selection, options: argparse.Namespace, share: int = 0) -> list[Job]:
@@ -152,7 +176,7 @@ def conclude(verdict: Verdict, watch: Stopwatch) -> int:
 
 
 def read_options(words: list[str]) -> argparse.Namespace:
-    options = parser("test", "Builds and runs tests. Without arguments it runs every test once.")
+    options = parser("test", "Builds and runs tests. Without arguments it makes the short run.")
     options.add_argument("--no-retry", action="store_true",
                          help="do not run a failed test again to see whether it is flaky")
     options.add_argument("--minutes", help=argparse.SUPPRESS)  # only ./dev soak uses it
@@ -166,8 +190,11 @@ def test_command(words: list[str]) -> int:
     try:
         if not options.list:
             say(Record().announcement())
-        packages.install_for_tests()
-        chosen = select(options)
+        if is_short(options) or names_quick_parts(options):
+            packages.install("run")
+        else:
+            packages.install_for_tests()
+        chosen = quick.short_run() if is_short(options) else select(options)
         if options.list:
             say("\n".join(listing(chosen)))
             return 0

@@ -29,7 +29,7 @@ class LintTest(Repository):
         return [self.write(f"src/{name}.cc", f"int {name};\n") for name in names]
 
     def is_fine(self, files):
-        return not any([job.run().failed for job in lint.tidy_jobs(files)])
+        return not any([job.run().failed for job in lint.jobs_for(files)])
 
     def test_a_file_is_read_again_when_a_header_has_changed(self):
         source = self.write("src/a.cc", '#include "a.h"\n')
@@ -73,7 +73,7 @@ class LintTest(Repository):
     def test_a_file_that_cannot_be_read_does_not_pass(self):
         self.batch("a")
         with self.assertRaisesRegex(DevError, "cannot read src/lost.h"):
-            lint.tidy_jobs([self.write("src/lost.h")])
+            lint.jobs_for([self.write("src/lost.h")])
 
     def test_without_changed_files_there_is_nothing_to_pass(self):
-        self.assertEqual(lint.tidy_jobs([]), [])
+        self.assertEqual(lint.jobs_for([]), [])
