@@ -11,7 +11,7 @@ set(cold_folders config options http curl protocols/sentinel protocols/migration
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang refuses parsed headers of another level
   set(cold_level -O1)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    list(APPEND cold_level -munroll-only-small-loops)  # as with -O2, or gcc would refuse them too
+    list(APPEND cold_level -munroll-only-small-loops -mvzeroupper)  # as with -O2, or gcc would refuse them too
   endif()
 endif()
 
