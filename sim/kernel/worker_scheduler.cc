@@ -9,9 +9,7 @@
 namespace banyan::sim {
 
 WorkerScheduler::WorkerScheduler(const Place& place, std::shared_ptr<Process> process)
-    : place_(place), process_(std::move(process)) {
-  CHECK(kYields && "in a build with NDEBUG no worker gives way to others");
-}
+    : place_(place), process_(std::move(process)) {}
 
 unsigned WorkerScheduler::add() {
   members_.push_back(std::make_unique<Member>());
@@ -40,6 +38,7 @@ void WorkerScheduler::go_on(Member& member) {
 
 // The worker that runs stops here, and others go on.
 void WorkerScheduler::stop() {
+  CHECK(kYields && "in a build with NDEBUG the others could wait for its locks for ever");
   Member& self = *running_;
   self.free_at = place_.scheduler.now() + process_->take_spent();
   self.fiber.suspend();
