@@ -33,6 +33,10 @@ QUIET_S = 0.05  # how long silence must last to be taken for "no message"
 PATIENCE_S = 60.0  # for a reply that is expected; it only guards against a hang
 
 
+def has_shared_lua(program: str) -> bool:
+    return b"liblua" in subprocess.run(["ldd", program], capture_output=True).stdout
+
+
 @dataclass
 class Target:
     name: str            # in reports
@@ -46,6 +50,8 @@ class Target:
         for directive in step.targets:
             word, what = directive.split()
             if word == "only" and what != self.family or word == "not" and what == self.family:
+                return False
+            if what == "shared-lua" and has_shared_lua(self.program):
                 return False
             if word == "since" and tuple(map(int, what.split("."))) > self.version:
                 return False

@@ -86,7 +86,7 @@ def parse(path: Path) -> list[Case]:
         elif line[0] == "@":
             if line[1:] in ("sorted", "sorted pairs"):
                 order = line[1:]
-            elif re.fullmatch(r"(only|not) (banyan|redis)|since \d+\.\d+", line[1:]):
+            elif re.fullmatch(r"(only|not) (banyan|redis)|not shared-lua|since \d+\.\d+", line[1:]):
                 targets = [*targets, line[1:]]
             else:
                 raise TranscriptError(f"{where}: unknown directive {line}")
