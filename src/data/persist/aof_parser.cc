@@ -219,19 +219,19 @@ bool AofParser::is_lost_record_behind() {
 // Whether what is left begins with a record, but for one bit. No write that was interrupted leaves
 // that.
 bool AofParser::is_one_bit_off() const {
-  const auto is_whole = [&](Bytes text) {
+  const auto is_whole = [&](Bytes text, const auto& matches) {
     const Bytes line = first_line(text);
     const auto record = parse_aof_record_line(trim(line));
     return record && record->bytes <= text.size() - line.size() &&
-           is_one_bit_off_at_most(*record, *history_, text.substr(line.size(), record->bytes));
+           matches(*record, *history_, text.substr(line.size(), record->bytes));
   };
-  if (is_whole(rest())) return true;
+  if (is_whole(rest(), is_one_bit_off_at_most)) return true;
   constexpr std::size_t kRecordLineBytesMax = 100;
   std::string text(rest());
   for (std::size_t bit = 0; bit < std::min(text.size(), kRecordLineBytesMax) * 8; ++bit) {
     const auto flip = [&] { text[bit / 8] = static_cast<char>(text[bit / 8] ^ (1 << bit % 8)); };
     flip();
-    if (is_whole(text)) return true;
+    if (is_whole(text, is_intact)) return true;
     flip();
   }
   return false;

@@ -128,6 +128,17 @@ TEST(AofParserTest, a_file_cut_at_any_byte_gives_whole_records_only) {
   }
 }
 
+// The size of a file may reach the disk before its last page.
+TEST(AofParserTest, a_file_with_zeros_from_any_byte_on_is_cut_and_not_damaged) {
+  WrittenFile file;
+  file.add(set("a")).add(set("b"));
+  for (std::size_t size = file.ends[0]; size < file.text.size(); ++size) {
+    std::string text = file.text.substr(0, size);
+    text.resize(file.text.size());
+    EXPECT_EQ(parse(text).verdict.end, End::cut) << size;
+  }
+}
+
 TEST(AofParserTest, what_a_damaged_name_hides_does_not_depend_on_how_the_bytes_were_cut) {
   WrittenFile file;
   file.add(set("a"));
