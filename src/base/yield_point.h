@@ -34,10 +34,7 @@ class YieldScheduler {
 };
 inline constinit thread_local YieldScheduler* yield_scheduler = nullptr;
 
-inline bool is_simulated() {
-  if constexpr (!kYields) return false;
-  return yield_scheduler != nullptr;
-}
+inline bool is_simulated() { return yield_scheduler != nullptr; }
 
 inline void yield_point() {
   if constexpr (kYields)
