@@ -380,15 +380,19 @@ TEST(SignalsTest, background_threads_receive_no_signals) {
   EXPECT_FALSE(is_blocked(SIGTERM));
 }
 
-std::string command_line() {
-  std::ifstream file("/proc/self/cmdline");
+std::string command_line(const char* path = "/proc/self/cmdline") {
+  std::ifstream file(path);
   std::string text{std::istreambuf_iterator<char>(file), {}};
   while (text.ends_with('\0')) text.pop_back();
   return text;
 }
 
+// qemu-user makes up the usual file from the original arguments. The thread's file shows its own.
+bool is_emulated() { return command_line() != command_line("/proc/thread-self/cmdline"); }
+
 // Shorter than the arguments, as long as they are, and into the environment.
 TEST(ProcessTitle, is_shown_in_place_of_the_arguments) {
+  if (is_emulated()) GTEST_SKIP() << "the emulator shows no title";
   ASSERT_EQ(::setenv("BANYAN_TITLE_TEST", "as it was", 1), 0);
   const std::size_t length = command_line().size();
   ProcessTitle title;
@@ -403,6 +407,7 @@ TEST(ProcessTitle, is_shown_in_place_of_the_arguments) {
 }
 
 TEST(ProcessTitle, is_cut_off_where_there_is_no_room) {
+  if (is_emulated()) GTEST_SKIP() << "the emulator shows no title";
   ProcessTitle title;
   title.set(std::string(1 << 20, 'x'));
   const std::string shown = command_line();
