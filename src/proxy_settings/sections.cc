@@ -138,7 +138,9 @@ Result<std::vector<Section>> read_sections(Bytes yaml) {
     // document, because it takes a stray ',' for an endless number of them.
     if (parser.HandleNextDocument(reader)) (void)parser.HandleNextDocument(reader);
   } catch (const YAML::Exception& error) {
-    return fail_at(error.mark.line + 1, error.msg);
+    // After a colon the message quotes the file, which may have a password there.
+    const std::string reason = error.msg.substr(0, error.msg.find(": "));
+    return fail_at(error.mark.line + 1, reason);
   }
   return reader.take();
 }

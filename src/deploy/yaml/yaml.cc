@@ -141,13 +141,15 @@ Result<Tree> read_yaml(Bytes bytes) {
     // series of documents.
     for (int left = 4; left > 0 && parser.HandleNextDocument(builder);) --left;
   } catch (const YAML::Exception& error) {
+    // After a colon the message quotes the file, which may have a password there.
+    const std::string reason = error.msg.substr(0, error.msg.find(": "));
     return fail_in_line(
         std::max(error.mark.line, 0) + 1,
         fmt::format(
             "this is not YAML ({}). Check the indentation, the brackets and the space after "
             "each colon, here and in the line before. A value that begins with *, & or @ "
             "needs quotes.",
-            error.msg));
+            reason));
   }
   return builder.take();
 }
