@@ -4,6 +4,9 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
+# openssl makes each certificate an authority, and Python 3.13 refuses those without this extension.
+USAGE = "keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign"
+
 
 class Certificates:
     """An authority and what it has signed, as files <name>.crt and <name>.key of a folder."""
@@ -11,7 +14,7 @@ class Certificates:
     def __init__(self, folder: Path, key: str = "ec"):
         self.folder, self.key = folder, key
         folder.mkdir(parents=True)
-        self._write("authority", f"authority {folder.name}")
+        self._write("authority", f"authority {folder.name}", "-addext", USAGE)
         self.make("server", "server")
 
     def make(self, name: str, common_name: str, uri: str = "https://none",
@@ -19,7 +22,8 @@ class Certificates:
         """Files of that name are replaced. Hosts are written as DNS:name or IP:address."""
         names = ",".join([f"URI:{uri}", *hosts])
         self._write(name, common_name, "-CA", self.path("authority.crt"),
-                    "-CAkey", self.path("authority.key"), "-addext", f"subjectAltName={names}")
+                    "-CAkey", self.path("authority.key"), "-addext", f"subjectAltName={names}",
+                    "-addext", USAGE)
 
     def path(self, file: str) -> str:
         return str(self.folder / file)
@@ -39,6 +43,7 @@ class Certificates:
         """Of a client that shows this certificate, or none."""
         made = ssl.create_default_context(cafile=self.path("authority.crt"))
         made.check_hostname = False
+        made.verify_flags |= ssl.VERIFY_X509_STRICT  # as Python 3.13 does
         if name:
             made.load_cert_chain(self.path(f"{name}.crt"), self.path(f"{name}.key"))
         return made
