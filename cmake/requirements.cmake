@@ -1,5 +1,5 @@
 # The libraries of others. docs/platforms.md lists them for users, and tools/packages.txt names Debian's packages.
-include(cmake/platform.cmake)
+include(src/base/platform.cmake)
 find_package(Threads REQUIRED)
 find_package(fmt 9 REQUIRED)
 find_package(OpenSSL 3 REQUIRED)

@@ -1,5 +1,5 @@
 # The systems and compilers that can build the programs and the client library, and `portable_options`, with which the code
-# means the same on all of them.
+# means the same on all of them. The file is here because the client library is built from src alone.
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64|arm64)$" OR
     NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
   message(FATAL_ERROR "Banyan needs 64-bit Linux on x86-64 or ARM, and this is ${CMAKE_SYSTEM_NAME} on "
