@@ -1,8 +1,7 @@
 #include "changes/key_walk.h"
 
 #include "base/check.h"
-#include "base/number.h"
-#include "base/take_until.h"
+#include "resp/info_text.h"
 
 namespace banyan::changes {
 
@@ -25,12 +24,8 @@ Questions KeyWalk::questions() const {
 Result<> KeyWalk::take_databases(const resp::Value& info) {
   if (info.is_error()) return fail(info.text);
   databases_.emplace();
-  for (Bytes lines = info.text; !lines.empty();) {
-    Bytes line = take_until(lines, '\n');
-    if (!line.starts_with("db")) continue;
-    if (const auto number = parse_int(take_until(line, ':').substr(2)))
-      databases_->push_back(*number);
-  }
+  for (const resp::InfoField& field : resp::info_fields(info.text))
+    if (const auto number = resp::info_index(field.name, "db")) databases_->push_back(*number);
   return {};
 }
 

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
-#include "base/take_until.h"
+#include "resp/info_text.h"
 #include "resp/reply_parser.h"
 #include "resp/request_writer.h"
 
@@ -32,14 +32,8 @@ std::optional<std::int64_t> offset_in(const resp::Value& role) {
 }
 
 replication::Position position_in(Bytes info) {
-  replication::Position position{};
-  while (!info.empty()) {
-    Bytes value = trim(take_until(info, '\n'));
-    const Bytes name = take_until(value, ':');
-    if (name == "master_replid") position.replid = value;
-    if (name == "master_repl_offset") position.offset = parse_int(value).value_or(0);
-  }
-  return position;
+  return {.replid = std::string(resp::info_field(info, "master_replid")),
+          .offset = parse_int(resp::info_field(info, "master_repl_offset")).value_or(0)};
 }
 
 bool is_forbidden(const resp::Value& reply) {

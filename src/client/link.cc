@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
+#include "resp/info_text.h"
 #include "resp/request_writer.h"
 #include "topology/slot_map.h"
 
@@ -136,12 +137,8 @@ void Link::ask_for_id() {
 void Link::ask_for_run_id() {
   run_id_.emplace();
   connection_->send({"INFO", "server"}, [this](const resp::Value& reply) {
-    constexpr Bytes kField = "\nrun_id:";
     if (reply.is_error() && !is_refusal(reply.text)) return run_id_.reset();  // retry later
-    const std::size_t at = reply.text.find(kField);
-    if (at == Bytes::npos) return;
-    const Bytes rest = Bytes(reply.text).substr(at + kField.size());
-    run_id_ = std::string(rest.substr(0, rest.find('\r')));
+    run_id_ = resp::info_field(reply.text, "run_id");
   });
 }
 

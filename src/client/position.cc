@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "resp/info_text.h"
 #include "resp/request_writer.h"
 
 namespace banyan::client {
@@ -20,10 +21,11 @@ class EndOfLog final : public Answer {
   void on_reply(Bytes info) override {
     const std::unique_ptr<EndOfLog> self(this);
     if (info.starts_with('-')) return answer_.on_reply(info);
-    const Bytes id = field(info, "\nmaster_replid:"), end = field(info, "\nmaster_repl_offset:");
+    const Bytes id = resp::info_field(info, "master_replid");
+    const Bytes end = resp::info_field(info, "master_repl_offset");
     if (id.empty() || end.empty())
       return answer_.on_reply("-ERR the server does not report a replication position\r\n");
-    const std::string position = may_lack_the_write(field(info, "\nrole:"))
+    const std::string position = may_lack_the_write(resp::info_field(info, "role"))
                                      ? std::string(id.size(), '0') + ":0"
                                      : fmt::format("{}:{}", id, end);
     answer_.on_reply(fmt::format("${}\r\n{}\r\n", position.size(), position));
@@ -34,13 +36,6 @@ class EndOfLog final : public Answer {
   }
 
  private:
-  static Bytes field(Bytes info, Bytes name) {
-    const std::size_t at = info.find(name);
-    if (at == Bytes::npos) return {};
-    info.remove_prefix(at + name.size());
-    return info.substr(0, info.find('\r'));
-  }
-
   // A broken connection may mean that the primary has restarted with older data.
   bool may_lack_the_write(Bytes role) const {
     if (write_began_ == Instant()) return false;

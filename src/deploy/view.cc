@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "resp/info_text.h"
 
 namespace banyan::deploy {
 namespace {
@@ -24,17 +25,9 @@ std::vector<client::Words> questions_for(const Description& description, const M
   return questions;
 }
 
-// Returns the rest of the word that begins with `start`.
-Bytes word_after(Bytes text, Bytes start) {
-  const std::size_t at = text.find(start);
-  if (at == Bytes::npos) return {};
-  text.remove_prefix(at + start.size());
-  return text.substr(0, text.find_first_of(" \r\n"));
-}
-
 std::vector<Export> read_exports(const Value& reply, Bytes info) {
   const std::int64_t now_s =
-      parse_int(word_after(info, "server_time_usec:")).value_or(0) / 1'000'000;
+      parse_int(resp::info_field(info, "server_time_usec")).value_or(0) / 1'000'000;
   std::vector<Export> exports;
   for (const Value& entry : reply.items) {
     Export its;
@@ -60,7 +53,7 @@ void read_cluster(Seen& seen, const std::vector<Value>& replies) {
   for (const dashboard::ClusterNode& node : seen.known)
     if (node.is_self) seen.self = node;
   seen.exports = read_exports(replies[4], seen.info);
-  if (const auto local = dashboard::parse_address(word_after(replies[5].text, " laddr=")))
+  if (const auto local = dashboard::parse_address(resp::info_item(replies[5].text, "laddr", ' ')))
     seen.ip = local->host;
 }
 

@@ -5,24 +5,15 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "resp/info_text.h"
 
 namespace banyan::dashboard {
 namespace {
 
-// Returns one field of a list such as "ip=10.0.0.1,port=6379,state=online".
-Bytes field_of(Bytes list, Bytes name) {
-  while (!list.empty()) {
-    Bytes value = take_until(list, ',');
-    if (take_until(value, '=') == name) return value;
-  }
-  return {};
-}
+using resp::info_index;
+using resp::info_item;
 
 std::int64_t number_of(Bytes text) { return parse_int(text).value_or(0); }
-
-bool is_numbered(Bytes name, Bytes prefix) {
-  return name.starts_with(prefix) && parse_unsigned(name.substr(prefix.size()));
-}
 
 struct Primary {
   Bytes host, port;
@@ -71,18 +62,18 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "quorum_members") facts.voters = value;
   if (name == "quorum_complete") facts.is_complete = value == "1";
   if (name == "active_site") facts.site = value;
-  if (is_numbered(name, "active_peer"))
-    facts.sites.push_back({.name = std::string(field_of(value, "name")),
-                           .state = std::string(field_of(value, "state")),
-                           .lag_ms = number_of(field_of(value, "lag_ms"))});
-  if (!is_numbered(name, "slave")) return;
-  const Bytes port = field_of(value, "port");
+  if (info_index(name, "active_peer"))
+    facts.sites.push_back({.name = std::string(info_item(value, "name")),
+                           .state = std::string(info_item(value, "state")),
+                           .lag_ms = number_of(info_item(value, "lag_ms"))});
+  if (!info_index(name, "slave")) return;
+  const Bytes port = info_item(value, "port");
   const std::int64_t lag_s =
-      std::clamp<std::int64_t>(number_of(field_of(value, "lag")), 0, 1 << 30);
+      std::clamp<std::int64_t>(number_of(info_item(value, "lag")), 0, 1 << 30);
   (port == "0" ? facts.relays : facts.replicas)
-      .push_back({.address = address_text(field_of(value, "ip"), port),
-                  .offset = number_of(field_of(value, "offset")),
-                  .lag_ms = parse_int(field_of(value, "delay_ms"))
+      .push_back({.address = address_text(info_item(value, "ip"), port),
+                  .offset = number_of(info_item(value, "offset")),
+                  .lag_ms = parse_int(info_item(value, "delay_ms"))
                                 .value_or(std::max<std::int64_t>(lag_s - 1, 0) * 1000)});
 }
 
@@ -112,7 +103,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "banyan_version") facts.version = fmt::format("Banyan {}", value);
   if (name == "availability_zone") facts.zone = value;
   if (name == "redis_mode" || name == "server_mode") facts.mode = value;
-  if (is_numbered(name, "master")) facts.watched.emplace_back(field_of(value, "name"));
+  if (info_index(name, "master")) facts.watched.emplace_back(info_item(value, "name"));
   if (name == "role") facts.is_replica = value == "slave";
   if (name == "loading") facts.is_loading = value == "1";
   if (name == "reads_refusal") facts.reads_refusal = value;
@@ -126,44 +117,11 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "master_sync_error")
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
-  if (is_numbered(name, "db")) {
-    const std::int64_t keys = number_of(field_of(value, "keys"));
+  if (info_index(name, "db")) {
+    const std::int64_t keys = number_of(info_item(value, "keys"));
     facts.keys += keys;
     facts.keys_by_database[number_of(name.substr(2))] = keys;
   }
-}
-
-ClusterNode read_node(Bytes line) {
-  ClusterNode node;
-  node.id = take_until(line, ' ');
-  Bytes address = take_until(line, ' ');  // 10.0.0.1:6379@16379,name
-  Bytes bus = take_until(address, ',');
-  address = take_until(bus, '@');
-  node.bus_port = bus;
-  const std::size_t colon = address.rfind(':');
-  if (colon != Bytes::npos && colon > 0)
-    node.address = address_text(address.substr(0, colon), address.substr(colon + 1));
-  Bytes flags = take_until(line, ' ');
-  while (!flags.empty()) {
-    const Bytes flag = take_until(flags, ',');
-    node.has_failed |= flag == "fail";
-    node.is_self |= flag == "myself";
-    node.is_joining |= flag == "handshake";
-    node.has_no_failover |= flag == "nofailover";
-  }
-  if (const Bytes primary = take_until(line, ' '); primary != "-") node.primary_id = primary;
-  for (int skipped = 0; skipped < 2; ++skipped) take_until(line, ' ');
-  node.epoch = number_of(take_until(line, ' '));
-  node.is_connected = take_until(line, ' ') == "connected";
-  while (!line.empty()) {
-    Bytes range = take_until(line, ' ');
-    if (range.starts_with('[')) continue;  // the slot is being migrated
-    const auto from = parse_unsigned(take_until(range, '-'));
-    const auto to = range.empty() ? from : parse_unsigned(range);
-    if (from && to && *from <= *to && *to < 16384)
-      node.slots.emplace_back(static_cast<int>(*from), static_cast<int>(*to));
-  }
-  return node;
 }
 
 Watched read_one(const resp::Value& entry) {
@@ -188,18 +146,16 @@ Watched read_one(const resp::Value& entry) {
 std::vector<CommandStats> read_command_stats(Bytes text) {
   constexpr Bytes kStats = "cmdstat_", kTimes = "latency_percentiles_usec_";
   std::vector<CommandStats> all;
-  while (!text.empty()) {
-    Bytes fields = trim(take_until(text, '\n'));
-    Bytes name = take_until(fields, ':');
+  for (auto [name, fields] : resp::info_fields(text)) {
     if (name.starts_with(kStats)) {
       name.remove_prefix(kStats.size());
       all.push_back({.name = std::string(name),
-                     .calls = number_of(field_of(fields, "calls")),
-                     .us = number_of(field_of(fields, "usec"))});
+                     .calls = number_of(info_item(fields, "calls")),
+                     .us = number_of(info_item(fields, "usec"))});
     } else if (name.starts_with(kTimes)) {
       name.remove_prefix(kTimes.size());
       const auto its = std::ranges::find(all, name, &CommandStats::name);
-      const double p99 = parse_double(field_of(fields, "p99")).value_or(0);
+      const double p99 = parse_double(info_item(fields, "p99")).value_or(0);
       if (its != all.end()) its->p99_us = static_cast<std::int64_t>(p99);
     }
   }
@@ -226,9 +182,7 @@ Facts read_info(Bytes text) {
   Facts facts;
   Primary primary;
   RefusalSigns signs;
-  while (!text.empty()) {
-    Bytes value = trim(take_until(text, '\n'));
-    const Bytes name = take_until(value, ':');
+  for (const auto& [name, value] : resp::info_fields(text)) {
     take_field(facts, primary, name, value);
     take_partner_field(facts, name, value);
     signs.take(name, value);
@@ -236,14 +190,6 @@ Facts read_info(Bytes text) {
   if (facts.writes_refusal.empty()) facts.writes_refusal = signs.refusal(facts);
   if (facts.is_replica) facts.primary = address_text(primary.host, primary.port);
   return facts;
-}
-
-std::vector<ClusterNode> read_cluster_nodes(Bytes text) {
-  std::vector<ClusterNode> nodes;
-  while (!text.empty())
-    if (const Bytes line = trim(take_until(text, '\n')); !line.empty())
-      nodes.push_back(read_node(line));
-  return nodes;
 }
 
 std::vector<Watched> read_watched(const resp::Value& reply) {

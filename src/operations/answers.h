@@ -14,6 +14,7 @@
 #include "base/env.h"
 #include "base/take_until.h"
 #include "resp/value.h"
+#include "topology/cluster_nodes.h"
 
 namespace banyan::dashboard {
 
@@ -69,17 +70,8 @@ struct CommandStats {
 };
 std::vector<CommandStats> read_command_stats(Bytes text);
 
-// One line of the reply to CLUSTER NODES.
-struct ClusterNode {
-  std::string id, address, primary_id;  // `primary_id` is empty for a primary
-  std::string bus_port = {};
-  bool has_failed = false, is_self = false;
-  bool is_connected = false, is_joining = false;
-  bool has_no_failover = false;  // cluster-replica-no-failover is set
-  std::int64_t epoch = 0;
-  std::vector<std::pair<int, int>> slots = {};  // the first and the last slot of each range
-};
-std::vector<ClusterNode> read_cluster_nodes(Bytes text);
+using topology::ClusterNode;
+using topology::read_cluster_nodes;
 
 // One node in the reply to SENTINEL MASTER, REPLICAS or SENTINELS.
 struct Watched {

@@ -30,20 +30,6 @@ TEST(DashboardAnswers, read_a_replica) {
   EXPECT_EQ(facts.offset, 50);
 }
 
-TEST(DashboardAnswers, read_a_cluster) {
-  const auto nodes = read_cluster_nodes(
-      "aa 10.0.0.1:7000@17000,host myself,master - 0 0 3 connected 0-5 7 [8->-bb]\n"
-      "bb :0@0 master,fail,noaddr - 0 0 1 disconnected\n"
-      "cc 10.0.0.3:7000@17000 slave aa 0 0 3 connected\n");
-  ASSERT_EQ(nodes.size(), 3);
-  EXPECT_EQ(nodes[0].address, "10.0.0.1:7000");
-  EXPECT_EQ(nodes[0].slots, (std::vector<std::pair<int, int>>{{0, 5}, {7, 7}}));
-  EXPECT_EQ(nodes[0].epoch, 3);
-  EXPECT_TRUE(nodes[0].is_self && nodes[1].has_failed);
-  EXPECT_EQ(nodes[1].address, "");
-  EXPECT_EQ(nodes[2].primary_id, "aa");
-}
-
 TEST(DashboardAnswers, have_addresses) {
   EXPECT_EQ(parse_address("[::1]:6379")->host, "::1");
   EXPECT_EQ(parse_address("a:1")->port, 1);

@@ -7,6 +7,7 @@
 
 #include "base/amounts.h"
 #include "operations/plan.h"
+#include "resp/info_text.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -111,9 +112,9 @@ Progress look_at_backup(const Plan& plan, std::size_t step, const Value& info) {
   };
   const int percent = static_cast<int>(step * 100 / plan.steps.size());
   if (info.is_error()) return failed(info.text);
-  if (info.text.contains("rdb_bgsave_in_progress:1"))
+  if (resp::info_field(info.text, "rdb_bgsave_in_progress") == "1")
     return {.text = address + " is writing its snapshot.", .percent = percent};
-  if (!info.text.contains("rdb_last_bgsave_status:ok"))
+  if (resp::info_field(info.text, "rdb_last_bgsave_status") != "ok")
     return failed("the snapshot failed; see the server's log.");
   if (info.text.contains("rdb_saves:0\r")) return failed("the server restarted during the backup.");
   std::vector<Bytes> saved;
@@ -175,7 +176,7 @@ Progress look_at_replica(const Plan& plan, const Survey& survey, const Value& in
   if (error.contains("AUTH") || error.contains("NOPERM"))  // another attempt would not help
     return {.state = Progress::State::failed,
             .text = why + " Check its masteruser and masterauth, and the rights of that user."};
-  if (facts.is_loading || info.text.contains("master_sync_in_progress:1"))
+  if (facts.is_loading || resp::info_field(info.text, "master_sync_in_progress") == "1")
     return {.text = address + " is copying the data of the primary.", .is_advancing = true};
   return {.text = error.empty() ? address + " has no link to the primary yet; see its log." : why};
 }

@@ -13,8 +13,8 @@ constexpr Duration kNodesPeriod = 250ms, kNodesTimeout = 1s;
 constexpr Duration kUnknownMax = 3s;
 
 Result<std::optional<Claim>> read_node_claim(Bytes, const resp::Value& reply) {
-  for (const ClusterNode& node : parse_cluster_nodes(reply.text))
-    if (node.is_self) return node.claim();
+  for (const ClusterNode& node : topology::read_cluster_nodes(reply.text))
+    if (node.is_self) return claim_of(node);
   return fail("the reply to CLUSTER NODES does not list the node itself");
 }
 
@@ -68,7 +68,7 @@ class ClusterSource final : public Source {
       group_ = watch_group(context_);
       return {};
     }
-    const std::vector<ClusterNode> nodes = parse_cluster_nodes(replies[0].text);
+    const std::vector<ClusterNode> nodes = topology::read_cluster_nodes(replies[0].text);
     const auto self = std::ranges::find_if(nodes, &ClusterNode::is_self);
     if (self == nodes.end()) {
       if (has_begun_ || context_.servers.is_cluster)
@@ -94,31 +94,32 @@ class ClusterSource final : public Source {
   void reach(const ClusterNode& node, const Address& asked) {
     const Address announced = announced_by(node);
     if (!context_.servers.is_cluster || announced.host.empty() || announced == asked) {
-      reached_[node.id] = {node.address, asked};
+      reached_[node.id] = {node.endpoint, asked};
       return;
     }
     const auto known = reached_.find(node.id);
-    const bool is_known = known != reached_.end() && known->second.first == node.address;
+    const bool is_known = known != reached_.end() && known->second.first == node.endpoint;
     if (probe_.is_busy() ||
         (is_known && (known->second.second == announced || !context_.reader.is_stuck())))
       return;
-    if (!is_known) reached_[node.id] = {node.address, Address{}};
+    if (!is_known) reached_[node.id] = {node.endpoint, Address{}};
     probe_.ask(announced, Questions().add({"CLUSTER", "NODES"}),
                [this, node, announced, asked](const Result<Replies>& replies) {
                  const bool is_there = std::ranges::any_of(
-                     parse_cluster_nodes(replies ? replies->front().text : ""),
+                     topology::read_cluster_nodes(replies ? replies->front().text : ""),
                      [&](const ClusterNode& each) { return each.is_self && each.id == node.id; });
-                 reached_[node.id] = {node.address, is_there ? announced : asked};
+                 reached_[node.id] = {node.endpoint, is_there ? announced : asked};
                });
   }
 
   void begin() {
     const bool has_all = context_.servers.is_cluster;
-    context_.reader.begin({.slots = has_all || !context_.wants_whole_stream ? kClusterSlots : 0,
-                           .is_cluster = true,
-                           .has_all_shards = has_all,
-                           .question = {"CLUSTER", "NODES"},
-                           .read_claim = read_node_claim});
+    context_.reader.begin(
+        {.slots = has_all || !context_.wants_whole_stream ? topology::Placement::kClusterSlots : 0,
+         .is_cluster = true,
+         .has_all_shards = has_all,
+         .question = {"CLUSTER", "NODES"},
+         .read_claim = read_node_claim});
     for (const ShardProgress& shard : context_.reader.known_shards())
       table_.add_stored(shard.name, shard.slots.value_or(SlotRuns{}));
   }
@@ -127,12 +128,12 @@ class ClusterSource final : public Source {
     listed_at_ = loop_.now();
     others_.clear();
     for (const ClusterNode& node : nodes)
-      if (!node.is_away && !address_of(node).host.empty()) others_.push_back(address_of(node));
+      if (!node.is_away() && !address_of(node).host.empty()) others_.push_back(address_of(node));
     const std::vector<std::string> gone = table_.update(nodes, loop_.now());
     bool is_whole = true;
     for (const auto& [name, shard] : table_.shards()) {
       const auto node = std::ranges::find(nodes, shard.node, &ClusterNode::id);
-      is_whole = is_whole && !shard.absent_since && node != nodes.end() && !node->is_away;
+      is_whole = is_whole && !shard.absent_since && node != nodes.end() && !node->is_away();
       if (shard.absent_since || node == nodes.end() || address_of(*node).host.empty()) continue;
       context_.reader.follow(name, address_of(*node));
     }
@@ -145,15 +146,16 @@ class ClusterSource final : public Source {
   Address address_of(const ClusterNode& node) const {
     const auto reached = reached_.find(node.id);
     if (reached != reached_.end() &&
-        (reached->second.first == node.address ||
+        (reached->second.first == node.endpoint ||
          (reached->second.first.host.empty() && !context_.servers.is_cluster)))
       return reached->second.second;
     return announced_by(node);
   }
 
   Address announced_by(const ClusterNode& node) const {
+    if (node.endpoint.port == 0) return {};
     const bool needs_name = context_.servers.login.is_encrypted && !node.host_name.empty();
-    return {needs_name ? node.host_name : node.address.host, node.address.port, {}};
+    return {needs_name ? node.host_name : node.endpoint.host, node.endpoint.port, {}};
   }
 
   const Context context_;

@@ -9,10 +9,14 @@ constexpr std::size_t kNameLength = 8;
 
 bool serves(const ClusterNode& node) { return node.is_primary && !node.slots.empty(); }
 
-std::uint32_t count_common(const SlotRuns& first, const SlotRuns& second) {
+SlotRuns runs_in(const std::vector<std::pair<int, int>>& ranges) {
+  return {ranges.begin(), ranges.end()};
+}
+
+std::uint32_t count_common(const SlotRuns& runs, const ClusterNode& node) {
   std::uint32_t count = 0;
-  for (const auto& [a_first, a_last] : first)
-    for (const auto& [b_first, b_last] : second)
+  for (const auto& [a_first, a_last] : runs_in(node.slots))
+    for (const auto& [b_first, b_last] : runs)
       if (const std::uint32_t from = std::max(a_first, b_first), to = std::min(a_last, b_last);
           from <= to)
         count += to - from + 1;
@@ -38,6 +42,17 @@ void assign(ShardTable::Entry& shard, const ClusterNode& primary,
 
 }  // namespace
 
+Claim claim_of(const ClusterNode& node) {
+  constexpr std::uint32_t kCount = topology::Placement::kClusterSlots;
+  Claim claim{set_of(runs_in(node.slots), kCount), set_of(runs_in(node.migrating), kCount),
+              static_cast<std::uint64_t>(node.epoch)};
+  for (std::uint32_t slot = 0; slot < kCount; ++slot) {
+    claim.moving[slot] = claim.moving[slot] && claim.owned[slot];
+    claim.owned[slot] = claim.owned[slot] && !claim.moving[slot];
+  }
+  return claim;
+}
+
 bool ShardTable::is_taken(const ClusterNode& node) const {
   return std::ranges::any_of(shards_,
                              [&](const auto& each) { return each.second.node == node.id; });
@@ -54,11 +69,10 @@ const ClusterNode* ShardTable::recognise(const Entry& shard,
   const ClusterNode* best = nullptr;
   std::uint32_t most = 0;
   for (const ClusterNode& node : nodes) {
-    const std::uint32_t common = count_common(shard.stored_slots, node.slots);
+    const std::uint32_t common = count_common(shard.stored_slots, node);
     // If another shard had more of this node's slots, the node is left for that shard.
     const bool is_of_other = std::ranges::any_of(shards_, [&](const auto& each) {
-      return each.second.node.empty() &&
-             count_common(each.second.stored_slots, node.slots) > common;
+      return each.second.node.empty() && count_common(each.second.stored_slots, node) > common;
     });
     if (!serves(node) || is_taken(node) || is_of_other || common <= most) continue;
     best = &node;
@@ -77,7 +91,7 @@ const ClusterNode* ShardTable::find_primary(const Entry& shard,
            !is_taken(node);
   });
   if (successor != nodes.end()) return &*successor;
-  return present != nodes.end() && present->is_primary && !present->is_away ? &*present : nullptr;
+  return present != nodes.end() && present->is_primary && !present->is_away() ? &*present : nullptr;
 }
 
 // A primary without slots is followed too, so that it needs no snapshot when it gets some.
@@ -86,7 +100,7 @@ void ShardTable::add_new(const std::vector<ClusterNode>& nodes) {
     const bool is_member = std::ranges::any_of(shards_, [&](const auto& each) {
       return each.second.replicas.contains(node.id) && node.epoch <= each.second.epoch;
     });
-    if (!node.is_primary || (node.is_away && !serves(node)) || is_taken(node) || is_member)
+    if (!node.is_primary || (node.is_away() && !serves(node)) || is_taken(node) || is_member)
       continue;
     std::string name = node.id.substr(0, kNameLength);
     while (shards_.contains(name)) name += '+';

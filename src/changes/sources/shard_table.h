@@ -11,9 +11,15 @@
 #include <map>
 #include <set>
 
-#include "changes/sources/cluster_nodes.h"
+#include "changes/copy_settings.h"
+#include "topology/cluster_nodes.h"
 
 namespace banyan::changes {
+
+using topology::ClusterNode;
+
+// Returns the slots that a node claims in its own line of CLUSTER NODES.
+Claim claim_of(const ClusterNode& node);
 
 class ShardTable {
  public:
@@ -22,7 +28,7 @@ class ShardTable {
 
   struct Entry {
     std::string node{};  // the id of the primary; empty until it is recognised
-    std::uint64_t epoch = 0;
+    std::int64_t epoch = 0;
     std::set<std::string> replicas{};
     SlotRuns stored_slots{};
     std::optional<Instant> absent_since{};

@@ -18,7 +18,7 @@ std::string replica(Bytes id, Bytes of, Bytes flags = "slave") {
 // Returns "shard=node ... -gone".
 std::string update(ShardTable& table, const std::string& nodes, Duration at = 0s) {
   const std::vector<std::string> gone =
-      table.update(parse_cluster_nodes(nodes), Instant{100s} + at);
+      table.update(topology::read_cluster_nodes(nodes), Instant{100s} + at);
   std::string text;
   for (const auto& [name, shard] : table.shards()) text += fmt::format("{}={} ", name, shard.node);
   for (const std::string& name : gone) text += "-" + name;
@@ -26,11 +26,11 @@ std::string update(ShardTable& table, const std::string& nodes, Duration at = 0s
 }
 
 TEST(ClusterNodes, a_migrating_slot_is_not_claimed) {
-  const auto nodes =
-      parse_cluster_nodes(primary("a", 7, "0-2 9 [1->-b] [5-<-b]", "myself,master") + "nonsense\n");
+  const auto nodes = topology::read_cluster_nodes(
+      primary("a", 7, "0-2 9 [1->-b] [5-<-b]", "myself,master") + "nonsense\n");
   ASSERT_EQ(nodes.size(), 1U);
   EXPECT_EQ(nodes[0].host_name, "a.test");
-  const Claim claim = nodes[0].claim();
+  const Claim claim = claim_of(nodes[0]);
   EXPECT_EQ(runs_of(claim.owned), (SlotRuns{{0, 0}, {2, 2}, {9, 9}}));
   EXPECT_EQ(runs_of(claim.moving), (SlotRuns{{1, 1}}));
   EXPECT_EQ(claim.rank, 7U);

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "base/take_until.h"
 #include "protocols/quorum/guesses.h"
+#include "resp/info_text.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -18,21 +19,11 @@ int parse_port(Bytes text) {
 
 // "ip=10.0.0.2,port=6379,state=online,..."; before Redis 2.8 "10.0.0.2,6379,online".
 void add_replica(Bytes value, std::vector<Address>& replicas) {
+  const bool has_names = value.contains('=');
   Address address;
-  for (std::size_t place = 0; !value.empty(); ++place) {
-    const Bytes part = take_until(value, ',');
-    if (part.starts_with("ip=") || (place == 0 && part.find('=') == Bytes::npos))
-      address.host = part.starts_with("ip=") ? part.substr(3) : part;
-    if (part.starts_with("port=") || (place == 1 && part.find('=') == Bytes::npos))
-      address.port = parse_port(part.starts_with("port=") ? part.substr(5) : part);
-  }
+  address.host = has_names ? resp::info_item(value, "ip") : take_until(value, ',');
+  address.port = parse_port(has_names ? resp::info_item(value, "port") : take_until(value, ','));
   if (!address.host.empty() && address.port != 0) replicas.push_back(std::move(address));
-}
-
-// "slave0", "db0"
-bool is_numbered(Bytes name, Bytes what) {
-  return name.size() > what.size() && name.starts_with(what) && name[what.size()] >= '0' &&
-         name[what.size()] <= '9';
 }
 
 // The fields of INFO from which the history and the tenure are derived at the end, since they may
@@ -78,10 +69,10 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (name == "quorum_state") info.has_quorum = true;
   if (name == "quorum_self") info.is_voter = !value.empty();
   if (name == "role") info.is_replica = value == "slave";
-  if (is_numbered(name, "db")) info.has_keys = true;
+  if (resp::info_index(name, "db")) info.has_keys = true;
   if (name == "loading") info.is_loading = value == "1";
-  if (is_numbered(name, "slave")) add_replica(value, info.replicas);
-  if (is_numbered(name, "refused_replica")) add_replica(value, info.refused_replicas);
+  if (resp::info_index(name, "slave")) add_replica(value, info.replicas);
+  if (resp::info_index(name, "refused_replica")) add_replica(value, info.refused_replicas);
   if (name == "better_replica") add_replica(value, info.better_replicas);
   if (name == "master_copy_refused") info.refuses_copy = true;
   if (name == "master_host") info.primary.host = value;
@@ -101,12 +92,10 @@ void read_field(Bytes name, Bytes value, Info& info) {
 Info parse_info(Bytes text) {
   Info info;
   Clues clues;
-  while (!text.empty()) {
-    Bytes line = trim(take_until(text, '\n'));
-    const Bytes name = take_until(line, ':');
-    read_clue(name, line, clues);
-    read_identity(name, line, info);
-    read_field(name, line, info);
+  for (const auto& [name, value] : resp::info_fields(text)) {
+    read_clue(name, value, clues);
+    read_identity(name, value, info);
+    read_field(name, value, info);
   }
   info.history = clues.history.value_or(
       quorum::guess_history(clues.previous, {info.replid, info.offset}, info.has_keys));

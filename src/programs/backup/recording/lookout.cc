@@ -1,9 +1,9 @@
 #include "programs/backup/recording/lookout.h"
 
 #include "base/number.h"
-#include "base/take_until.h"
-#include "changes/sources/cluster_nodes.h"
+#include "changes/sources/shard_table.h"
 #include "programs/backup/restoring/shape.h"
+#include "resp/info_text.h"
 #include "topology/slot_map.h"
 
 namespace banyan::backup {
@@ -12,26 +12,18 @@ namespace {
 // Redis refuses the report, and counts that as an error.
 constexpr Duration kReportPeriod = 2s, kRefusedReportPause = 1h;
 
-// Returns the value of `name` in a text such as "ip=10.0.0.1,port=6379".
-Bytes part_named(Bytes list, Bytes name) {
-  while (!list.empty())
-    if (Bytes item = take_until(list, ','); take_until(item, '=') == name) return item;
-  return {};
-}
-
 // A replica without a port is a tool, such as this program.
 std::optional<Address> best_replica(Bytes info) {
   std::optional<Address> best;
   std::int64_t best_offset = -1;
-  while (!info.empty()) {
-    Bytes line = trim(take_until(info, '\n'));
-    if (!take_until(line, ':').starts_with("slave")) continue;
-    const std::uint64_t port = parse_unsigned(part_named(line, "port")).value_or(0);
-    const std::int64_t offset = parse_int(part_named(line, "offset")).value_or(-1);
-    if (part_named(line, "state") != "online" || port == 0 || port > UINT16_MAX ||
-        parse_int(part_named(line, "lag")).value_or(0) > 1 || offset <= best_offset)
+  for (const auto& [name, line] : resp::info_fields(info)) {
+    if (!resp::info_index(name, "slave")) continue;
+    const std::uint64_t port = parse_unsigned(resp::info_item(line, "port")).value_or(0);
+    const std::int64_t offset = parse_int(resp::info_item(line, "offset")).value_or(-1);
+    if (resp::info_item(line, "state") != "online" || port == 0 || port > UINT16_MAX ||
+        parse_int(resp::info_item(line, "lag")).value_or(0) > 1 || offset <= best_offset)
       continue;
-    best = {std::string(part_named(line, "ip")), static_cast<std::uint16_t>(port), {}};
+    best = {std::string(resp::info_item(line, "ip")), static_cast<std::uint16_t>(port), {}};
     best_offset = offset;
   }
   return best;
@@ -39,17 +31,17 @@ std::optional<Address> best_replica(Bytes info) {
 
 std::uint64_t count_keys(Bytes info) {
   std::uint64_t keys = 0;
-  while (!info.empty())
-    if (Bytes line = take_until(info, '\n'); take_until(line, ':').starts_with("db"))
-      keys += parse_unsigned(part_named(line, "keys")).value_or(0);
+  for (const auto& [name, line] : resp::info_fields(info))
+    if (resp::info_index(name, "db"))
+      keys += parse_unsigned(resp::info_item(line, "keys")).value_or(0);
   return keys;
 }
 
 Result<SlotView> view_in_cluster(Bytes text) {
-  SlotView view{.assigned = changes::SlotSet(changes::kClusterSlots)};
-  for (const changes::ClusterNode& node : changes::parse_cluster_nodes(text)) {
-    if (node.is_self) view.claim = node.claim();
-    if (node.is_primary && !node.is_away) ++view.primaries;
+  SlotView view{.assigned = changes::SlotSet(topology::Placement::kClusterSlots)};
+  for (const topology::ClusterNode& node : topology::read_cluster_nodes(text)) {
+    if (node.is_self) view.claim = changes::claim_of(node);
+    if (node.is_primary && !node.is_away()) ++view.primaries;
     for (const auto& [first, last] : node.slots)
       std::fill(view.assigned.begin() + first, view.assigned.begin() + last + 1, true);
   }
@@ -123,7 +115,8 @@ Result<> Lookout::take(const changes::Replies& replies, Sighting sighting) {
   const std::size_t first = layout_.slots != 0 ? 1 : 0;
   const Bytes info = replies[first].text;
   // A replica is accepted as the source only if the URL names that single server.
-  if (!info.contains("role:master") && (first != 0 || !info.contains("master_link_status:up")))
+  if (resp::info_field(info, "role") != "master" &&
+      (first != 0 || resp::info_field(info, "master_link_status") != "up"))
     return fail(asked_.to_string() + " is not a primary");
   sighting.position = changes::position_in(info);
   if (sighting.position.replid.empty())
@@ -131,11 +124,11 @@ Result<> Lookout::take(const changes::Replies& replies, Sighting sighting) {
   replica_ = best_replica(info);
   sighting.keys = keys_ = count_keys(replies[first + 1].text);
   const Bytes server = replies[first + 2].text;
-  sighting.run_id = info_field(server, "run_id");
+  sighting.run_id = resp::info_field(server, "run_id");
   clock_ = clock_in(server);
-  sees_shutdown_ = !info_field(server, "shutdown_in_milliseconds").empty();
+  sees_shutdown_ = !resp::info_field(server, "shutdown_in_milliseconds").empty();
   const Bytes memory = first + 3 < replies.size() ? Bytes(replies[first + 3].text) : "";
-  if (const auto used = parse_unsigned(info_field(memory, "used_memory"))) {
+  if (const auto used = parse_unsigned(resp::info_field(memory, "used_memory"))) {
     memory_bytes_ = *used;
     measures_at_ = loop_.now() + kMeasuringPeriod;
   }

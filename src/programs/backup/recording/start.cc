@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "client/url.h"
+#include "resp/info_text.h"
 
 namespace banyan::backup {
 namespace {
@@ -40,9 +41,9 @@ Result<bool> is_known_source(const Repository& repository, const Catalog& catalo
   for (const Servers::Answer& answer : answers) {
     if (!answer.replies) outcome = fail(Errc::timed_out, answer.replies.error().describe());
     const Bytes info = answer.replies ? Bytes(answer.replies->front().text) : "";
-    if (ids.contains(data_id_of(info_field(info, "master_replid"))) ||
-        ids.contains(data_id_of(info_field(info, "master_replid2"))) ||
-        ids.contains(std::string(info_field(info, "run_id"))))
+    if (ids.contains(data_id_of(resp::info_field(info, "master_replid"))) ||
+        ids.contains(data_id_of(resp::info_field(info, "master_replid2"))) ||
+        ids.contains(std::string(resp::info_field(info, "run_id"))))
       return true;
   }
   return outcome;

@@ -1,19 +1,13 @@
 #include "programs/backup/restoring/shape.h"
 
 #include "base/number.h"
-#include "base/take_until.h"
+#include "resp/info_text.h"
 #include "topology/slot_map.h"
 
 namespace banyan::backup {
 
-Bytes info_field(Bytes info, Bytes name) {
-  while (!info.empty())
-    if (Bytes line = take_until(info, '\n'); take_until(line, ':') == name) return trim(line);
-  return {};
-}
-
 std::optional<OtherClock> clock_in(Bytes info) {
-  const std::optional<std::int64_t> time_us = parse_int(info_field(info, "server_time_usec"));
+  const std::optional<std::int64_t> time_us = parse_int(resp::info_field(info, "server_time_usec"));
   return time_us ? std::optional(OtherClock(*time_us / 1000)) : std::nullopt;
 }
 
@@ -28,7 +22,7 @@ Result<Shape> find_shape(Env& env, client::Deployment deployment) {
   if (info.text.contains("_mode:sentinel"))
     return fail("it is a Sentinel; use a URL such as redis+sentinel://host/group");
   Shape shape{std::move(deployment), clock_in(info.text)};
-  if (info_field(info.text, "cluster_enabled") == "1") shape.deployment.is_cluster = true;
+  if (resp::info_field(info.text, "cluster_enabled") == "1") shape.deployment.is_cluster = true;
   // A proxy counts as one server, which represents all of its groups.
   if (shape.deployment.is_cluster || info.text.contains("proxy_pool:")) return shape;
   TRY(const resp::Value map, servers.ask({"HGET", topology::SlotMap::kKey, "map"}));

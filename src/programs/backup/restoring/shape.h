@@ -19,8 +19,7 @@ struct Shape {
 // Fails if no server answers.
 Result<Shape> find_shape(Env& env, client::Deployment deployment);
 
-// These read a reply to INFO. A field that is absent is empty.
-Bytes info_field(Bytes info, Bytes name);
+// Returns the server's clock from a reply to INFO.
 std::optional<OtherClock> clock_in(Bytes info);
 // Whether this reply to the question for the slot map proves that there is none.
 bool is_absent_slot_map(const resp::Value& reply);

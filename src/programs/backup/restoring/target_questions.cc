@@ -2,6 +2,7 @@
 
 #include "base/amounts.h"
 #include "base/number.h"
+#include "resp/info_text.h"
 
 namespace banyan::backup {
 namespace {
@@ -33,14 +34,14 @@ Result<PrimaryStates> read_primaries(Servers& servers) {
   for (const Servers::Answer& answer : answers) {
     const Bytes info = answer.replies ? Bytes(answer.replies->front().text) : "";
     const auto number = [&](Bytes name) {
-      return parse_unsigned(info_field(info, name)).value_or(0);
+      return parse_unsigned(resp::info_field(info, name)).value_or(0);
     };
     PrimaryState& state = primaries[answer.server.to_string()];
-    if (info_field(info, "maxmemory").empty()) continue;
+    if (resp::info_field(info, "maxmemory").empty()) continue;
     state = {.is_known = true,
-             .run_id = std::string(info_field(info, "run_id")),
-             .is_replica = info_field(info, "role") == "slave",
-             .evicts = info_field(info, "maxmemory_policy") != "noeviction",
+             .run_id = std::string(resp::info_field(info, "run_id")),
+             .is_replica = resp::info_field(info, "role") == "slave",
+             .evicts = resp::info_field(info, "maxmemory_policy") != "noeviction",
              .evicted_keys = number("evicted_keys")};
     const std::uint64_t limit = number("maxmemory") + number("mem_not_counted_for_evict");
     if (number("maxmemory") != 0) state.room = limit - std::min(limit, number("used_memory"));

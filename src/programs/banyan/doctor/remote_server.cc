@@ -5,6 +5,7 @@
 
 #include "base/number.h"
 #include "client/transport/connection.h"
+#include "resp/info_text.h"
 
 namespace banyan::doctor {
 
@@ -113,13 +114,7 @@ Fields fields_of(const resp::Value& reply) {
 
 Fields fields_in(Bytes text) {
   Fields fields;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const Bytes line = trim(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (const std::size_t colon = line.find(':'); colon != Bytes::npos && line[0] != '#')
-      fields[std::string(line.substr(0, colon))] = line.substr(colon + 1);
-  }
+  for (const auto& [name, value] : resp::info_fields(text)) fields[std::string(name)] = value;
   return fields;
 }
 

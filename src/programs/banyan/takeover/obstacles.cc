@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/number.h"
+#include "resp/info_text.h"
 
 namespace banyan::takeover {
 
@@ -39,10 +40,7 @@ std::string loaded_module(RemoteServer& redis) {
 
 // Returns one number from a line such as "keys=1,expires=0".
 std::int64_t figure_in(const std::string& line, const std::string& name) {
-  const std::size_t at = line.find(name + "=");
-  if (at == std::string::npos) return 0;
-  const Bytes rest = Bytes(line).substr(at + name.size() + 1);
-  return parse_int(rest.substr(0, rest.find(','))).value_or(0);
+  return parse_int(resp::info_item(line, name)).value_or(0);
 }
 
 bool has_keys(const Fields& info) {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "base/take_until.h"
 #include "changes/redis_output.h"
 #include "operations/slot_ranges.h"
+#include "resp/info_text.h"
 #include "topology/slot_map.h"
 
 namespace banyan::dashboard::slots {
@@ -17,11 +17,6 @@ constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024, kNearKe
 constexpr Duration kTick = 100ms, kServerTimeout = 10s;
 constexpr Duration kChaseMax = 120s;  // how long the lag may fail to shrink
 constexpr int kFailedSnapshotsMax = 3;
-
-std::string evictions_in(Bytes info) {
-  info.remove_prefix(std::min(info.find("\nevicted_keys:"), info.size()));
-  return std::string(take_until(info, '\r'));
-}
 
 }  // namespace
 
@@ -140,8 +135,9 @@ void SlotCopy::check_target(Task next) {
                      const std::string target = route_.target.to_string();
                      const resp::Value& info = replies->front();
                      if (info.is_error()) return fail(target + ": " + info.text);
-                     if (!evicted_) evicted_ = evictions_in(info.text);
-                     if (evictions_in(info.text) != evicted_)
+                     const Bytes evicted = resp::info_field(info.text, "evicted_keys");
+                     if (!evicted_) evicted_ = evicted;
+                     if (evicted != *evicted_)
                        return fail(target + " is evicting keys and needs more memory");
                      next();
                    });

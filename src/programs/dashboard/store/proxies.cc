@@ -4,6 +4,7 @@
 
 #include "json/writer.h"
 #include "operations/answers.h"
+#include "resp/info_text.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -88,7 +89,8 @@ void Proxies::on_info(Proxy& proxy, const ProxyReplies& replies) {
   }
   const std::string& info = replies->front().text;
   const Facts facts = read_info(info);
-  view.state = info.contains("\nproxy_draining:1") ? ProxyState::draining : ProxyState::up;
+  view.state =
+      resp::info_field(info, "proxy_draining") == "1" ? ProxyState::draining : ProxyState::up;
   view.clients = std::max<std::int64_t>(facts.clients, 1) - 1;  // without this dashboard
   const std::int64_t elapsed_ms = (loop_.now() - std::exchange(proxy.counted, loop_.now())) / 1ms;
   const std::optional<std::int64_t> before = std::exchange(proxy.requests, facts.commands);
