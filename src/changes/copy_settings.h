@@ -7,7 +7,7 @@
 
 #include "changes/filter.h"
 #include "changes/progress.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 
 namespace banyan::changes {
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "changes/changed_keys.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 
 namespace banyan::changes {
 

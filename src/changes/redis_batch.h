@@ -15,7 +15,7 @@
 #include "changes/changed_keys.h"
 #include "changes/held.h"
 #include "changes/progress.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 
 namespace banyan::changes {
 

@@ -14,7 +14,7 @@
 
 #include "changes/changed_keys.h"
 #include "changes/held.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 
 namespace banyan::changes {
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/gather.h"
 #include "deploy/description.h"
 #include "operations/plan.h"
 
@@ -17,20 +18,17 @@ void Wire::log_in(std::string password, bool is_encrypted) {
 std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
   std::vector<Replies> replies(calls.size(), fail(Errc::closed, "the request was not sent"));
   if (calls.empty()) return replies;
-  std::unique_ptr<dashboard::Caller> caller;
-  std::size_t left = calls.size();
-  Task end;
+  std::optional<dashboard::Caller> caller;
   await_([&](Task done) {
-    end = [&caller, done = std::move(done)]() mutable {
-      caller.reset();
-      done();
-    };
-    caller = std::make_unique<dashboard::Caller>(loop_, access_, [](const auto&) { return false; });
+    auto callbacks = gather<Replies>(calls.size(),
+                                     [&, done = std::move(done)](std::vector<Replies> all) mutable {
+                                       replies = std::move(all);
+                                       caller.reset();  // its connections must end on the loop
+                                       done();
+                                     });
+    caller.emplace(loop_, access_, [](const auto&) { return false; });
     for (std::size_t i = 0; i < calls.size(); ++i)
-      caller->call(calls[i].address, calls[i].commands, [&, i](Replies got) {
-        replies[i] = std::move(got);
-        if (--left == 0) loop_.call_after(0us, std::move(end));
-      });
+      caller->call(calls[i].address, calls[i].commands, std::move(callbacks[i]));
   });
   return replies;
 }

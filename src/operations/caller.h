@@ -1,23 +1,20 @@
 // Caller: sends commands to the nodes of a deployment and returns their replies.
 //
-// How it works  A connection stays open for a short time, so that the next call to its node can
-//               reuse it.
+// How it works  Each call uses a ServerLine. The line stays open for `idle_time`, so that the next
+//               call to its node can reuse it.
 // Invariants    Commands that change the state of a connection (WATCH, MULTI) may be sent only in a
-//               session, and SELECT never. A reply of more than `reply_bytes_max` becomes an error.
+//               session, and SELECT never.
 // Threads       The event loop's thread.
-// Failure       If the connection fails or no reply arrives within kReplyTimeout, the result is an
-//               error, and the command may have run. An error reply of the server is returned as a
-//               normal reply.
+// Failure       As with a ServerLine. The connection of a call that has failed is closed.
 // Callbacks     Each runs once, and never inside a call of this class, unless there is no command
-//               to send.
+//               to send. It may destroy the Caller, except in call_each().
 #pragma once
 
 #include <functional>
 #include <list>
 #include <memory>
 
-#include "client/link.h"
-#include "client/router.h"
+#include "client/line.h"
 
 namespace banyan::dashboard {
 
@@ -31,17 +28,23 @@ struct Destination {
   std::string address;
   std::int64_t database = 0;
   std::uint64_t session = 0;  // 0: any connection may be used
+
+  bool operator==(const Destination&) const = default;
+};
+
+struct CallerOptions {
+  Duration reply_timeout = 5s;  // for a whole call, including the login
+  Duration idle_time = 2s;
+  std::size_t reply_bytes_max = std::size_t{8} << 20U;  // a longer reply becomes an error reply
 };
 
 class Caller {
  public:
-  static constexpr Duration kReplyTimeout = 5s, kIdleTime = 2s;
-  static constexpr std::size_t kReplyBytesMax = std::size_t{8} << 20U;
-  using OnReplies = std::move_only_function<void(Result<std::vector<resp::Value>> replies)>;
+  using OnReplies = client::OnReplies;
   using IsSentinel = std::function<bool(const std::string& address)>;
 
   Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_sentinel,
-         std::size_t reply_bytes_max = kReplyBytesMax);
+         const CallerOptions& options = {});
   ~Caller();
 
   // Sends the commands to one node, in one pipeline.
@@ -51,8 +54,9 @@ class Caller {
   void call_at(const Destination& to, const std::vector<client::Words>& commands,
                OnReplies on_replies);
   // Opens a connection that only calls to the returned destination use, one at a time. It closes
-  // after kIdleTime without a call. It is never reopened, so a WATCH cannot be lost unnoticed.
-  Destination open_session(Destination to, std::size_t reply_bytes_max = kReplyBytesMax);
+  // after `idle_time` without a call. It is never reopened, so a WATCH cannot be lost unnoticed.
+  Destination open_session(Destination to,
+                           std::size_t reply_bytes_max = CallerOptions().reply_bytes_max);
   // Returns the database that the deployment's URL names, which call() uses.
   std::int64_t database() const { return login_.database; }
   // Like call(), but logs in as to a Sentinel, even if the node is not yet known to be one.
@@ -67,13 +71,16 @@ class Caller {
                  std::move_only_function<void(std::vector<resp::Value>)> on_replies);
 
  private:
-  class Line;
+  struct Line;
 
-  void open(const std::string& address, const client::Login& login,
-            const std::vector<client::Words>& commands, OnReplies on_replies);
+  Line& add_line(const Destination& to, client::Login login);
+  void close_when_idle(Line& line);
+  void close(const Line& line);
+  void ask(Line& line, const std::vector<client::Words>& commands, OnReplies on_replies);
   void fail_soon(std::string why, OnReplies on_replies);
 
   Loop& loop_;
+  const CallerOptions options_;
   client::Login login_, sentinel_login_;
   const IsSentinel is_sentinel_;
   std::list<std::unique_ptr<Line>> lines_;

@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "changes/questions.h"
+#include "changes/replies.h"
 #include "changes/shard_reader.h"
 #include "client/deployment.h"
 

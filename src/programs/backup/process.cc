@@ -8,6 +8,7 @@
 #include "client/url.h"
 #include "curl/client.h"
 #include "net/kernel_env.h"
+#include "os/waiting.h"
 #include "programs/backup/actions.h"
 #include "programs/backup/store/folder.h"
 #include "programs/backup/store/s3.h"
@@ -101,7 +102,7 @@ void Process::take_signals(Action action) {
 
 Result<> Process::carry_out(const Setup& setup) {
   const CommandLine& told = setup.told;
-  on_loop(env_.main_loop(), [&] {
+  os::on_loop(env_.main_loop(), [&] {
     sentinels_.emplace(env_.main_loop(), [this](const std::string& text) { console_.say(text); });
     if (told.servers) sentinels_->watch(*told.servers, "--sentinel-password");
   });
@@ -123,7 +124,7 @@ Result<> Process::carry_out(const Setup& setup) {
 Result<> Process::carry_out_with_reloads(Setup setup) {
   for (std::optional<Setup> earlier;;) {
     Result<> result = carry_out(setup);
-    const bool goes_on = on_loop(env_.main_loop(), [&] {
+    const bool goes_on = os::on_loop(env_.main_loop(), [&] {
       if (is_exiting_ || !(reloaded_ || (earlier && !console_.is_stopping))) return false;
       if (!result) console_.say(result.error().describe());
       if (reloaded_) {

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "os/daemon.h"
+#include "os/waiting.h"
 #include "programs/backup/actions.h"
 #include "programs/backup/restoring/verification.h"
 #include "programs/backup/service.h"
@@ -32,7 +33,7 @@ class Recording {
         told_(told),
         loop_(repository.env.main_loop()) {}
   ~Recording() {
-    on_loop(loop_, [this] { pages_.reset(); });
+    os::on_loop(loop_, [this] { pages_.reset(); });
   }
   Recording(const Recording&) = delete;
   Recording& operator=(const Recording&) = delete;
@@ -82,13 +83,13 @@ Result<> Recording::serve(WriterClaim& claim, std::uint64_t& last_segment) {
                  {source_, told_.servers_name, told_.is_new_source, told_.action == Action::run}));
   last_segment = catalog.last_segment();
   std::promise<Result<>> outcome;
-  on_loop(loop_, [&] {
+  os::on_loop(loop_, [&] {
     service_ =
         std::make_unique<Service>(repository_, told_, claim, catalog, source_, std::move(start),
                                   [&](Result<> result) { outcome.set_value(std::move(result)); });
   });
   Result<> result = outcome.get_future().get();
-  on_loop(loop_, [&] {
+  os::on_loop(loop_, [&] {
     last_segment = std::max(last_segment, service_->last_segment());
     if (service_->newest()) newest_ = service_->newest()->id;
     last_news_ = service_->news();
@@ -159,7 +160,7 @@ Status Recording::status() const {
 
 void Recording::wait(const std::string& why, Duration pause) {
   constexpr Duration kRepeatPause = 60s, kStep = 100ms;
-  on_loop(loop_, [&] { obstacle_ = why; });
+  os::on_loop(loop_, [&] { obstacle_ = why; });
   if (Clock::now() >= complains_at_) {
     complains_at_ = Clock::now() + kRepeatPause;
     console_.say(why);
@@ -171,7 +172,7 @@ void Recording::wait(const std::string& why, Duration pause) {
 // to be listed, a setting is wrong, and waiting would not help.
 Result<> Recording::run() {
   if (told_.metrics)
-    TRY_DO(on_loop(loop_, [this] {
+    TRY_DO(os::on_loop(loop_, [this] {
       return pages_.emplace(loop_, [this] { return status(); }).start(*told_.metrics);
     }));
   while (!console_.is_stopping) {

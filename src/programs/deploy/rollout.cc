@@ -10,8 +10,8 @@
 #include "deploy/health.h"
 #include "deploy/shape.h"
 #include "deploy/steps.h"
-#include "net/waiting.h"
 #include "os/process.h"
+#include "os/waiting.h"
 #include "programs/deploy/services.h"
 
 namespace banyan::deploy {
@@ -35,7 +35,7 @@ class Rollout {
       : files_(files),
         sources_(sources),
         told_(told),
-        wire_(loop, [&loop](auto work) { net::run_and_wait(loop, std::move(work)); }) {
+        wire_(loop, [&loop](auto work) { os::start_on_loop<void>(loop, std::move(work)).wait(); }) {
     wire_.log_in(sources.internal_password, sources.description.tls.has_value());
   }
 

@@ -11,10 +11,10 @@
 #include "base/password_file.h"
 #include "curl/client.h"
 #include "net/kernel_env.h"
-#include "net/waiting.h"
 #include "options/passwords.h"
 #include "options/render.h"
 #include "os/descriptor.h"
+#include "os/waiting.h"
 #include "programs/operator/command_line.h"
 #include "programs/operator/pass.h"
 
@@ -32,7 +32,8 @@ class Operator {
       : told_(told),
         loop_(start_loop(env_)),
         api_([this](HttpRequest request) { return send(std::move(request)); }, told.space),
-        wire_(loop_, [this](auto work) { net::run_and_wait(loop_, std::move(work)); }) {}
+        wire_(loop_,
+              [this](auto work) { os::start_on_loop<void>(loop_, std::move(work)).wait(); }) {}
 
   void manage_resource() {
     const std::string about = told_.space + "/" + told_.resource;

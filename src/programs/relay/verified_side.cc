@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/gather.h"
 #include "changes/held.h"
 
 namespace banyan::relay {
@@ -33,25 +34,20 @@ Result<KeyState> state_in(std::span<const Value> replies, bool selects) {
 }  // namespace
 
 void VerifiedSide::ask_all(std::vector<Request> requests, Done<std::vector<Replies>> done) {
-  struct Gathered {
-    std::vector<Replies> replies;
-    std::size_t missing;
-    std::optional<Error> error;
-    Done<std::vector<Replies>> done;
-  };
-  if (requests.empty()) return done(std::vector<Replies>());
-  const auto all = std::make_shared<Gathered>(std::vector<Replies>(requests.size()),
-                                              requests.size(), std::nullopt, std::move(done));
+  auto callbacks = gather<Result<Replies>>(
+      requests.size(),
+      [this, done = std::move(done)](std::vector<Result<Replies>> results) mutable {
+        std::vector<Replies> all;
+        for (Result<Replies>& replies : results) {
+          if (!replies) return done(std::unexpected(std::move(replies).error().in(role_)));
+          all.push_back(*std::move(replies));
+        }
+        done(std::move(all));
+      });
   while (lines_.size() < requests.size()) lines_.emplace_back(router_);
   for (std::size_t i = 0; i < requests.size(); ++i)
     lines_[i].ask({.place = requests[i].place, .is_readonly = true, .timeout = kQuestionTimeout},
-                  std::move(requests[i].questions), [this, all, i](Result<Replies> replies) {
-                    if (!replies) all->error = Error(replies.error()).in(role_);
-                    if (replies) all->replies[i] = *std::move(replies);
-                    if (--all->missing > 0) return;
-                    all->error ? all->done(std::unexpected(*all->error))
-                               : all->done(std::move(all->replies));
-                  });
+                  std::move(requests[i].questions), std::move(callbacks[i]));
   router_.flush();
 }
 

@@ -62,12 +62,11 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
     reports_at_ = {};
   }
   if (line_.is_busy()) return;
-  const std::vector<Bytes> for_slots(layout_.question.begin(), layout_.question.end());
   changes::Questions questions;
-  if (layout_.slots != 0) questions.add(for_slots);
+  if (layout_.slots != 0) questions.add(layout_.question);
   questions.add({"INFO", "replication"}).add({"INFO", "keyspace"}).add({"INFO", "server"});
   if (loop_.now() >= measures_at_) questions.add({"INFO", "memory"});
-  if (layout_.slots != 0) questions.add(for_slots);
+  if (layout_.slots != 0) questions.add(layout_.question);
   if (suspects_slot_map_) questions.add({"HGET", topology::SlotMap::kKey, "map"});
   const bool reports = report && loop_.now() >= reports_at_;
   if (reports)

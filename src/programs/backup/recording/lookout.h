@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/backup_ages.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 #include "programs/backup/recording/points.h"
 #include "programs/backup/store/other_clock.h"
 

@@ -1,6 +1,6 @@
 #include "programs/backup/restoring/servers.h"
-
-#include "programs/backup/store/on_loop.h"
+#include "base/gather.h"
+#include "os/waiting.h"
 
 namespace banyan::backup {
 
@@ -15,30 +15,25 @@ std::string Servers::Answer::error() const {
 }
 
 Servers::~Servers() {
-  on_loop(env_.main_loop(), [this] {
+  os::on_loop(env_.main_loop(), [this] {
     lines_.clear();
     routers_.clear();
   });
 }
 
 std::future<Servers::Answers> Servers::start(std::vector<Request> requests) {
-  std::promise<Answers> promise;
-  std::future<Answers> answers = promise.get_future();
-  env_.main_loop().post(
-      [this, promise = std::move(promise), requests = std::move(requests)]() mutable {
-        CHECK(awaited_ == 0);
+  return os::start_on_loop<Answers>(
+      env_.main_loop(), [this, requests = std::move(requests)](auto done) mutable {
+        CHECK(std::ranges::none_of(lines_, &client::RoutedLine::is_busy));
         lines_.clear();
-        promise_ = std::move(promise);
-        answers_ = Answers(requests.size());
-        awaited_ = requests.size() + 1;
-        for (std::size_t index = 0; index < requests.size(); ++index) route(requests[index], index);
+        auto callbacks = gather<Answer>(requests.size(), std::move(done));
+        for (std::size_t i = 0; i < requests.size(); ++i)
+          route(requests[i], std::move(callbacks[i]));
         for (auto& [database, router] : routers_) router.flush();
-        count_answer();
       });
-  return answers;
 }
 
-void Servers::route(Request& request, std::size_t index) {
+void Servers::route(Request& request, std::move_only_function<void(Answer)> done) {
   const std::int64_t database = request.key.database;
   if (!routers_.contains(database)) {
     client::Deployment in_database = deployment_;
@@ -55,14 +50,10 @@ void Servers::route(Request& request, std::size_t index) {
        .is_readonly = request.may_repeat,
        .is_transaction = request.is_transaction,
        .timeout = timeout},
-      std::move(request.commands), [this, index, place, &router](Result<changes::Replies> replies) {
-        answers_[index] = {std::move(replies), router.primary_at(place).value_or(Address{})};
-        count_answer();
+      std::move(request.commands),
+      [place, &router, done = std::move(done)](Result<changes::Replies> replies) mutable {
+        done({std::move(replies), router.primary_at(place).value_or(Address{})});
       });
-}
-
-void Servers::count_answer() {
-  if (--awaited_ == 0) promise_.set_value(std::move(answers_));
 }
 
 Servers::Answer Servers::send_one(Request request) {
@@ -76,10 +67,10 @@ Result<Servers::Answers> Servers::send_to_each_primary(const Request& request) {
   const auto find_places = [this] {
     return routers_.contains(0) ? routers_.at(0).all_places() : std::vector<client::Place>();
   };
-  std::vector<client::Place> places = on_loop(env_.main_loop(), find_places);
+  std::vector<client::Place> places = os::on_loop(env_.main_loop(), find_places);
   if (places.empty()) {
     TRY_DO(ask({"PING"}));
-    places = on_loop(env_.main_loop(), find_places);
+    places = os::on_loop(env_.main_loop(), find_places);
   }
   if (places.empty()) return fail(Errc::timed_out, "the primaries of the deployment are not known");
   std::vector<Request> requests;

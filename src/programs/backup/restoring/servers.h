@@ -9,7 +9,7 @@
 #include <map>
 
 #include "changes/changed_keys.h"
-#include "changes/questions.h"
+#include "changes/replies.h"
 
 namespace banyan::backup {
 
@@ -51,17 +51,13 @@ class Servers {
   Result<Answers> ask_each_primary(std::initializer_list<Bytes> words);
 
  private:
-  void route(Request& request, std::size_t index);
-  void count_answer();
+  void route(Request& request, std::move_only_function<void(Answer)> done);
 
   Env& env_;
   const client::Deployment deployment_;
   // These belong to the main loop.
   std::map<std::int64_t, client::Router> routers_;  // by database
   std::list<changes::RoutedLine> lines_;
-  std::promise<Answers> promise_;
-  Answers answers_;
-  std::size_t awaited_ = 0;
 };
 
 inline changes::Questions one_command(std::initializer_list<Bytes> words) {

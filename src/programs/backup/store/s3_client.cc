@@ -1,18 +1,19 @@
 #include "programs/backup/store/s3_client.h"
 
 #include <thread>
+#include "os/waiting.h"
 
 namespace banyan::backup {
 
 Result<std::unique_ptr<S3Client>> S3Client::make(Env& env, Loop& loop, Console& console,
                                                  Duration patience) {
   std::unique_ptr<S3Client> made(new S3Client(loop, console, patience));
-  TRY(made->client_, on_loop(loop, [&] { return env.make_http_client(loop); }));
+  TRY(made->client_, os::on_loop(loop, [&] { return env.make_http_client(loop); }));
   return made;
 }
 
 S3Client::~S3Client() {
-  on_loop(loop_, [this] { client_.reset(); });
+  os::on_loop(loop_, [this] { client_.reset(); });
 }
 
 std::optional<OtherClock> S3Client::clock() {
@@ -24,7 +25,7 @@ Result<HttpResponse> S3Client::send(HttpRequest request) {
   request.may_repeat = true;
   std::promise<Result<HttpResponse>> promise;
   std::future<Result<HttpResponse>> response = promise.get_future();
-  const HttpRequestId id = on_loop(loop_, [&] {
+  const HttpRequestId id = os::on_loop(loop_, [&] {
     return client_->send(std::move(request),
                          [promise = std::move(promise)](Result<HttpResponse> got) mutable {
                            promise.set_value(std::move(got));
@@ -32,7 +33,7 @@ Result<HttpResponse> S3Client::send(HttpRequest request) {
   });
   while (response.wait_for(100ms) != std::future_status::ready) {
     if (!console_.is_overdue()) continue;
-    on_loop(loop_, [&] { client_->cancel(id); });
+    os::on_loop(loop_, [&] { client_->cancel(id); });
     return fail(Errc::timed_out, "the server did not respond before the program had to exit");
   }
   return response.get();

@@ -8,7 +8,6 @@
 #pragma once
 
 #include "programs/backup/store/console.h"
-#include "programs/backup/store/on_loop.h"
 #include "programs/backup/store/other_clock.h"
 #include "programs/backup/store/s3_answers.h"
 

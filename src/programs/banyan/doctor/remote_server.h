@@ -6,14 +6,12 @@
 //           command opens a new connection if the old one has ended.
 #pragma once
 
-#include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "base/env.h"
-#include "resp/value.h"
+#include "client/line.h"
 
 namespace banyan::doctor {
 
@@ -33,7 +31,7 @@ class RemoteServer {
   RemoteServer(const RemoteServer&) = delete;
   RemoteServer& operator=(const RemoteServer&) = delete;
 
-  Result<resp::Value> ask(std::vector<std::string> words, Duration within = 5s);
+  Result<resp::Value> ask(const std::vector<std::string>& words, Duration within = 5s);
   // Returns the fields of INFO by name.
   Result<Fields> info(const std::string& section = "all");
   // Returns the settings and values that CONFIG GET reports.
@@ -45,11 +43,9 @@ class RemoteServer {
   }
 
  private:
-  class Link;
-
   const Access access_;
   Loop& loop_;
-  std::shared_ptr<Link> link_;  // used on the loop only
+  std::unique_ptr<client::ServerLine> line_;  // used on the loop only
 };
 
 // Returns the names and values of a flat array or a map, such as the reply to CONFIG GET or

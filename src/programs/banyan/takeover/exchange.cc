@@ -20,8 +20,8 @@ constexpr Duration kCatchUpMax = 10s;              // while writes are paused
 constexpr std::chrono::seconds kStallTimeout{60};  // without progress in a full synchronisation
 constexpr std::int64_t kCopiesMax = 3;  // attempts of one replica at a full synchronisation
 
-Result<> send_command(RemoteServer& server, std::vector<std::string> words) {
-  TRY_DO(server.ask(std::move(words)));
+Result<> send_command(RemoteServer& server, const std::vector<std::string>& words) {
+  TRY_DO(server.ask(words));
   return {};
 }
 

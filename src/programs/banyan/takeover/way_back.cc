@@ -31,7 +31,7 @@ Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
   for (const auto& [name, rules] : wanted) {
     std::vector<std::string> command{"ACL", "SETUSER", name, "reset"};
     command.insert(command.end(), rules.begin(), rules.end());
-    if (const auto set = redis.ask(std::move(command)); !set)
+    if (const auto set = redis.ask(command); !set)
       return fail(fmt::format("Redis refuses the user {}: {}", name, set.error().text()));
   }
   for (const auto& [name, rules] : present)

@@ -65,8 +65,8 @@ SlotMoves::SlotMoves(Env& env, const client::Deployment& servers, const Store& s
       store_(store),
       survey_(survey),
       caller_(caller),
-      values_(
-          loop_, servers, [](const std::string&) { return false; }, SIZE_MAX),
+      values_(loop_, servers, [](const std::string&) { return false; },
+              {.reply_bytes_max = SIZE_MAX}),
       maps_(maps) {
   tick();
 }
