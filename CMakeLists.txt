@@ -150,7 +150,7 @@ add_subdirectory(fuzz)
 add_subdirectory(bench)
 include(cmake/install.cmake)
 if(BANYAN_TESTS)  # what tests use from above their folder
-  target_link_libraries(base_test lzf banyan_os)
+  target_link_libraries(base_test lzf banyan_os OpenSSL::Crypto)
   target_link_libraries(curl_test banyan_http)
   target_link_libraries(options_test banyan_os)
   target_link_libraries(sketches_test banyan_persist)

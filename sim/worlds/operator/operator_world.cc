@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/base64.h"
 #include "deploy/view.h"
 #include "programs/operator/pass.h"
 #include "programs/operator/secrets.h"
@@ -197,7 +198,7 @@ class OperatorWorld {
   }
 
   void set_secret(const std::string& name, const std::string& lines) {
-    const kubernetes::Texts data = {{"password", kubernetes::to_base64(lines)}};
+    const kubernetes::Texts data = {{"password", to_base64(lines)}};
     CHECK(
         user_.patch(kSecret, name, json::write_object({{"data", kubernetes::fragment_of(data)}})));
   }

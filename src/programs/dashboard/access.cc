@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "programs/dashboard/store/etcd.h"
+#include "base/base64.h"
 #include "users/secrets.h"
 
 namespace banyan::dashboard {

@@ -6,24 +6,13 @@
 
 #include <algorithm>
 
+#include "base/base64.h"
 #include "base/number.h"
-#include "programs/dashboard/store/etcd.h"
 
 namespace banyan::dashboard {
 namespace {
 
 constexpr std::uint64_t kScryptBlockBytes = 128, kScryptMemoryMax = std::uint64_t{256} << 20U;
-
-std::string to_unpadded_base64(Bytes bytes) {
-  const std::string text = to_base64(bytes);
-  return text.substr(0, text.find('='));
-}
-
-// Returns no bytes unless `text` is exactly what to_unpadded_base64() writes.
-std::string from_unpadded_base64(Bytes text) {
-  const std::string bytes = from_base64(std::string(text).append((4 - text.size() % 4) % 4, '='));
-  return to_unpadded_base64(bytes) == text ? bytes : std::string();
-}
 
 Bytes take_phc_field(Bytes& text, char separator) {
   const Bytes field = text.substr(0, text.find(separator));

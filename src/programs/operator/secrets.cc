@@ -1,8 +1,8 @@
 #include "programs/operator/secrets.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
+#include "base/base64.h"
 #include "base/number.h"
 #include "base/password_file.h"
 #include "base/take_until.h"
@@ -11,20 +11,6 @@ namespace banyan::kubernetes {
 namespace {
 
 constexpr std::size_t kPasswordDigits = 48;
-
-const unsigned char* unsigned_bytes(Bytes bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-
-// The API server has checked the encoding.
-std::string from_base64(Bytes text) {
-  std::string bytes(text.size(), '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                   unsigned_bytes(text), static_cast<int>(text.size()));
-  const int padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  bytes.resize(static_cast<std::size_t>(std::max(size - padding, 0)));
-  return bytes;
-}
 
 // The resource version makes the write fail if the Secret has changed since it was read.
 Result<> write_secret(const Api& api, const Object& present, const json::Fragment& metadata,
@@ -94,14 +80,6 @@ std::string add_retired(deploy::HashesByUser& hashes, Texts stored, UnixMs now, 
 }
 
 }  // namespace
-
-std::string to_base64(Bytes bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  text.resize(static_cast<std::size_t>(
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), unsigned_bytes(bytes),
-                      static_cast<int>(bytes.size()))));
-  return text;
-}
 
 Texts texts_in(const Object& secret) {
   Texts texts;

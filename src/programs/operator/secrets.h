@@ -28,6 +28,5 @@ Result<Passwords> keep_passwords(Env& env, const Api& api, const Resource& resou
 
 // Returns the decoded keys of a Secret.
 Texts texts_in(const Object& secret);
-std::string to_base64(Bytes bytes);
 
 }  // namespace banyan::kubernetes

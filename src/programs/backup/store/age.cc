@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "base/base64.h"
 #include "base/take_until.h"
 #include "programs/backup/store/digests.h"
 
@@ -30,21 +31,9 @@ std::string derive(Bytes secret, Bytes salt, Bytes purpose) {
   return hmac_sha256(hmac_sha256(salt, secret), fmt::format("{}\x01", purpose));
 }
 
-// These two are Base64 without padding, for 32 bytes. Any other text is decoded to nothing.
-std::string encode_digest(Bytes bytes) {
-  std::string text(kEncodedDigestBytes + 2, '\0');
-  EVP_EncodeBlock(room_in(text), unsigned_bytes(bytes), kDigestBytes);
-  return text.substr(0, kEncodedDigestBytes);
-}
-
+// Returns no bytes unless `text` encodes exactly 32.
 std::string decode_digest(Bytes text) {
-  if (text.size() != kEncodedDigestBytes) return "";
-  std::string bytes(kDigestBytes + 1, '\0');
-  const std::string padded = fmt::format("{}=", text);
-  if (EVP_DecodeBlock(room_in(bytes), unsigned_bytes(padded), kEncodedDigestBytes + 1) < 0)
-    return "";
-  bytes.pop_back();
-  return encode_digest(bytes) == text ? bytes : "";
+  return text.size() == kEncodedDigestBytes ? from_unpadded_base64(text) : "";
 }
 
 KeyPair pair_of(Bytes secret) {
@@ -164,7 +153,7 @@ Result<std::string> unwrap_file_key(Bytes header, const Identities& identities) 
 }
 
 std::string header_mac(Bytes file_key, Bytes header) {
-  return encode_digest(hmac_sha256(derive(file_key, "", "header"), header));
+  return to_unpadded_base64(hmac_sha256(derive(file_key, "", "header"), header));
 }
 
 }  // namespace
@@ -204,7 +193,8 @@ AgeEncryptor::AgeEncryptor(const std::vector<std::string>& recipients, OnBytes o
     const std::string secret = random_bytes(kDigestBytes), share = public_key(secret);
     const std::string wrapping = wrapping_key(secret, recipient, share + recipient);
     CHECK(!wrapping.empty() && transform(Direction::seal, wrapping, 0, false, file_key, sealed_));
-    header_ += fmt::format("\n{}{}\n{}", kAgeStanza, encode_digest(share), encode_digest(sealed_));
+    header_ += fmt::format("\n{}{}\n{}", kAgeStanza, to_unpadded_base64(share),
+                           to_unpadded_base64(sealed_));
   }
   header_ += kAgeHeaderEnd;
   header_ += fmt::format(" {}\n{}", header_mac(file_key, header_), nonce);

@@ -8,6 +8,7 @@
 
 #include <string>
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/check.h"
 
@@ -31,12 +32,10 @@ inline std::string sha256(Bytes data) {
 // Returns an empty string if the system forbids MD5, as it does in FIPS mode.
 inline std::string md5_in_base64(Bytes data) {
   constexpr int kMd5Bytes = 16;
-  std::string digest(kMd5Bytes, '\0'), text(kDigestBytes, '\0');
+  std::string digest(kMd5Bytes, '\0');
   if (EVP_Digest(data.data(), data.size(), room_in(digest), nullptr, EVP_md5(), nullptr) != 1)
     return "";
-  text.resize(
-      static_cast<std::size_t>(EVP_EncodeBlock(room_in(text), unsigned_bytes(digest), kMd5Bytes)));
-  return text;
+  return to_base64(digest);
 }
 
 inline std::string hmac_sha256(Bytes key, Bytes data) {

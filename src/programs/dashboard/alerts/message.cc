@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "base/base64.h"
 #include "json/writer.h"
-#include "programs/dashboard/store/etcd.h"
 #include "programs/dashboard/store/store_place.h"
 
 namespace banyan::dashboard::alerts {

@@ -1,7 +1,6 @@
 #include "programs/dashboard/store/etcd.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <utility>
@@ -132,25 +131,6 @@ std::string Etcd::describe(std::size_t server, Bytes cause) const {
 }
 
 // ---- Values in JSON.
-
-std::string to_base64(Bytes bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
-std::string from_base64(Bytes text) {
-  std::string bytes(text.size() / 4 * 3 + 3, '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                   reinterpret_cast<const unsigned char*>(text.data()),
-                                   static_cast<int>(text.size()));
-  const auto padding = std::ranges::count(text, '=');
-  bytes.resize(static_cast<std::size_t>(std::max(size - padding, std::ptrdiff_t{0})));
-  return bytes;
-}
 
 std::int64_t number(const Value& object, Bytes name) {
   const Value& value = json::member(object, name);

@@ -68,10 +68,6 @@ class Etcd {
   const std::unique_ptr<HttpClient> client_;
 };
 
-// Keys and values travel in base64.
-std::string to_base64(Bytes bytes);
-std::string from_base64(Bytes text);
-
 // Returns a numeric member of an object. In etcd's JSON numbers are texts, and 0 is left out.
 std::int64_t number(const resp::Value& object, Bytes name);
 

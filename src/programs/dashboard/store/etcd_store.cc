@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "json/reader.h"
 #include "json/writer.h"

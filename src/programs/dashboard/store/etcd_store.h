@@ -18,6 +18,7 @@
 
 #include <deque>
 
+#include "base/base64.h"
 #include "programs/dashboard/store/etcd.h"
 #include "programs/dashboard/store/store.h"
 #include "programs/dashboard/store/troubles.h"

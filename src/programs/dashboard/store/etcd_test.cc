@@ -7,16 +7,6 @@
 namespace banyan::dashboard {
 namespace {
 
-TEST(Etcd, has_keys_and_values_in_base64) {
-  EXPECT_EQ(to_base64("ab"), "YWI=");
-  EXPECT_EQ(to_base64(""), "");
-  std::string bytes;
-  for (int i = 0; i < 300; ++i) {
-    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
-    bytes += static_cast<char>(i);
-  }
-}
-
 TEST(Etcd, leaves_out_what_is_zero_and_writes_numbers_as_texts) {
   const resp::Value reply = *json::read(R"({"header":{"revision":"12"},"succeeded":true})");
   EXPECT_EQ(number(json::member(reply, "header"), "revision"), 12);
