@@ -91,7 +91,7 @@ class Operator {
     request.headers.push_back({"Authorization", "Bearer " + token});
     request.tls.ca_file = told_.ca_file;
     Result<HttpResponse> response = fail(Errc::closed);
-    net::run_and_wait(loop_, [&](Task done) {
+    const auto exchange = [&](Task done) {
       Result<std::unique_ptr<HttpClient>> made = env_.make_http_client(loop_);
       if (!made) {
         response = std::unexpected(std::move(made).error());
@@ -104,7 +104,8 @@ class Operator {
         owner.reset();
         done();
       });
-    });
+    };
+    os::start_on_loop<void>(loop_, exchange).wait();
     return response;
   }
 
