@@ -1,9 +1,8 @@
 // SentinelCheck: logs why a program finds no primary through the Sentinels of a URL. A Router does
 // not do that; it keeps searching if a login is refused or a certificate is rejected.
 //
-// How it works  For each Sentinel, the check logs in, asks for the primary, and logs in to the
-//               primary too. It starts again after a failure, and when the connection to the
-//               primary has ended.
+// How it works  Every few seconds the check asks each Sentinel for the primary, and pings that
+//               primary.
 // Threads       The loop's thread.
 // Failure       A log line, which is not repeated while the reason stays the same.
 #pragma once
