@@ -192,8 +192,9 @@ void Link::on_connected() {
 void Link::on_greeted(const std::string& name, const resp::Value& reply) {
   // A user may lack the permission for READWRITE, which changes nothing on a new connection. PING
   // is sent only to check that a server responds.
-  const bool may_fail =
-      name == "READWRITE" || (name == "PING" && !reply.text.starts_with(kTooManyClients));
+  const bool may_fail = (name == "READWRITE" || name == "PING") &&
+                        !reply.text.starts_with(kTooManyClients) &&
+                        !reply.text.starts_with("DENIED");
   if (reply.is_error() && !may_fail)
     return end(
         Error(is_refusal(reply.text) ? Errc::custom : Errc::closed, name + ": " + reply.text));

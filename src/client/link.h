@@ -73,6 +73,8 @@ class Link final : private ConnectionHandler {
 
   bool is_open() const { return is_open_; }
   bool was_open() const { return was_open_; }
+  // Returns whether the server has ended the connection without having sent anything.
+  bool is_hung_up() const { return is_hung_up_; }
   // Returns whether nothing has arrived for `length`, although the server should have responded.
   bool is_silent(Duration length) const;
   bool is_owed_replies() const { return connection_->awaited() > 0; }
@@ -97,7 +99,10 @@ class Link final : private ConnectionHandler {
  private:
   void on_connected() override;
   void on_failed(const Error& cause) override { end(cause); }
-  void on_closed(const Error& cause) override { end(cause); }
+  void on_closed(const Error& cause) override {
+    is_hung_up_ = !connection_->has_received();
+    end(cause);
+  }
   void on_push(const resp::Value& value) override { owner_.on_push(*this, value); }
   void on_greeted(const std::string& name, const resp::Value& reply);
   void limit_connecting(Duration timeout);
@@ -115,7 +120,7 @@ class Link final : private ConnectionHandler {
   std::vector<Words> greeting_;
   std::size_t unanswered_ = 0;  // greeting commands without a reply yet
   std::vector<Request*> waiting_;
-  bool is_open_ = false, was_open_ = false;
+  bool is_open_ = false, was_open_ = false, is_hung_up_ = false;
   bool reads_replica_ = false;  // READONLY is in effect, so replies may come from a replica
   bool refuses_receipts_ = false;
   std::string zone_;

@@ -251,7 +251,7 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
     parked_.resume();
   }
   if (!server.has_answered) [[unlikely]]
-    events_.report(ServerEvent::Kind::answers, server);
+    events_.report_first_replies(server, replies);
   if (request.answer == nullptr) return release(request);  // it was given up
   DCHECK(link->live > 0);
   --link->live;

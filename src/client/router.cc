@@ -1,5 +1,7 @@
 #include "client/router.h"
 
+#include "base/link_error.h"
+
 namespace banyan::client {
 
 Router::Router(Loop& loop, Deployment deployment, std::uint64_t seed)
@@ -60,6 +62,47 @@ std::optional<Address> Router::watch_primary_at(Place place) const {
   return address;
 }
 
+// ---- The state of the links.
+
+std::vector<Router::Peer> Router::peers() const {
+  std::vector<Peer> all;
+  for (const auto& group : groups_.all()) {
+    if (group->is_retired) continue;
+    const std::string& name = group->sentinels ? group->sentinels->group() : group->name;
+    if (group->primary != nullptr) all.push_back({group->primary, name});
+    for (Server* const replica : group->replicas) all.push_back({replica, name});
+    if (group->sentinels == nullptr) continue;
+    for (Server* const sentinel : group->sentinels->named()) all.push_back({sentinel, name});
+  }
+  if (std::ranges::all_of(all, [](const Peer& peer) { return peer.server->is_sentinel; }) ||
+      discovery_.lacks_slot_map())
+    for (Server* const server : servers_.data_servers()) all.push_back({server, ""});
+  return all;
+}
+
+// Sentinels are asked regularly in any case. In a ring that ejects servers, a failed PING would
+// count towards an ejection.
+void Router::try_again(Server& server) {
+  if (server.is_sentinel || server.is_backing_off() || deployment_.ejection.failures > 0) return;
+  server.has_answered = false;
+  ask(server, {{"PING"}}, [](const auto&) {});
+}
+
+// A connection without a greeting is open before the server has said anything.
+void Router::report_loss(Server& server, const Link& link, bool had_requests, const Error& cause) {
+  using Kind = ServerEvent::Kind;
+  server.has_answered = false;
+  if (server.is_reachable()) return;
+  const bool is_mute = link.is_hung_up() && (had_requests || !link.was_open());
+  const std::string text = is_mute ? closed_before_reply(cause.text()) : cause.describe();
+  if (!link.was_open() && cause.code() == Errc::custom)  // without the name of the command
+    events_.report(Kind::refused, server, text.substr(text.find(' ') + 1));
+  else if (!link.was_open())
+    events_.report(Kind::lost, server, text);
+  else if (is_mute || (cause.code() == Errc::corrupt && had_requests))
+    events_.report(Kind::refused, server, text);
+}
+
 // ---- Callbacks from the parts.
 
 void Router::on_reachable(Server& server) {
@@ -71,8 +114,7 @@ void Router::on_lost(Server& server, Link& link, std::vector<Link::Lost> lost, c
   sessions_.on_link_lost(link);
   discovery_.on_lost(server, link, !lost.empty());
   traffic_.count_loss(server, link, cause);
-  if (!link.was_open() && cause.code() != Errc::custom && !server.is_reachable())
-    events_.report(ServerEvent::Kind::lost, server, cause.describe());
+  report_loss(server, link, !lost.empty(), cause);
   ring_.on_failure(server);
   for (const Link::Lost& each : lost) dispatcher_.settle(each, cause);
   // If every server refuses this login, waiting for another one would not help.

@@ -97,6 +97,15 @@ class Router final : private Server::Owner, private TopologyOwner {
   std::optional<Address> watch_primary_at(Place place) const;
   // Returns whether `address` is the primary of any group.
   bool is_primary(const Address& address) const { return groups_.is_primary(address); }
+  // Returns the present members of all groups, and the Sentinels that the URLs name. While no
+  // member is known, it returns the servers that are being asked for them.
+  struct Peer {
+    Server* server;
+    std::string group;  // its name, if it has one
+  };
+  std::vector<Peer> peers() const;
+  // Sends a PING to a server whose link has failed, so that the observer learns how it is now.
+  void try_again(Server& server);
   // Leaves a server out of the ring, or puts it back, because another Router has done so. It calls
   // no Answer and no observer.
   void set_ejected(const Address& server, bool is_ejected) { ring_.adopt(server, is_ejected); }
@@ -133,6 +142,8 @@ class Router final : private Server::Owner, private TopologyOwner {
   Stream* only_awaited() const { return dispatcher_.only_awaited(); }
 
  private:
+  void report_loss(Server& server, const Link& link, bool had_requests, const Error& cause);
+
   // Server::Owner
   void on_reachable(Server& server) override;
   void on_lost(Server& server, Link& link, std::vector<Link::Lost> lost,

@@ -54,6 +54,13 @@ Sentinels::Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnR
     sources_.push_back({.server = &servers.sentinel_at(address)});
 }
 
+std::vector<Server*> Sentinels::named() const {
+  std::vector<Server*> servers;
+  for (const Source& source : sources_)
+    if (source.id.empty()) servers.push_back(source.server);
+  return servers;
+}
+
 void Sentinels::listen(Loop& loop, const Login& login) {
   for (const Source& source : sources_) {
     const Server* const server = source.server;

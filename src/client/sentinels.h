@@ -37,6 +37,8 @@ class Sentinels {
   Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnReport on_report);
 
   void set_primary_in_question(bool on) { is_primary_in_question_ = on; }
+  const std::string& group() const { return name_; }
+  std::vector<Server*> named() const;  // the Sentinels that the URL names
   // Starts a round. If one is already running, another round follows it.
   void ask();
   // Subscribes to the +switch-master messages of the Sentinels.

@@ -106,7 +106,8 @@ class Server final : private Link::Owner {
   bool is_asked_map = false;
   bool is_used = false;  // it has had a connection, or a subscriber depends on it
   bool is_pinged = false, is_probed = false, is_silent = false;  // see heartbeat.h
-  bool has_answered = false;  // since it was last reported as lost
+  bool is_sentinel = false;
+  bool has_answered = false;  // properly, since it was last reported as lost or a connection ended
   bool is_lost = false;       // the last event reported it as lost
   bool is_dirty = false;      // it has something to flush
 

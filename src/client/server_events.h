@@ -13,10 +13,12 @@
 namespace banyan::client {
 
 struct ServerEvent {
-  enum class Kind : std::uint8_t { lost, answers, ejected, put_back, replaced };
+  // A server is *lost* if it cannot be reached. It has *refused* if it replies with an error that
+  // concerns the connection and not just one command, such as a wrong password.
+  enum class Kind : std::uint8_t { lost, refused, answers, ejected, put_back, replaced };
   Kind kind;
   Address server;
-  std::string detail = {};  // why it is lost, or the address of the server that has replaced it
+  std::string detail = {};  // the error, or the address of the server that has replaced it
 };
 
 class ServerEvents {
@@ -32,6 +34,8 @@ class ServerEvents {
     }
     if (observer_) observer_({kind, server.address(), std::move(detail)});
   }
+  // For the replies of a server that has not answered properly yet, or not since it was lost.
+  void report_first_replies(Server& server, Bytes replies) const;
 
  private:
   Observer observer_;

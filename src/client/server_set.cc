@@ -42,6 +42,7 @@ Server& ServerSet::sentinel_at(const Address& address) {
   if (server == nullptr)
     server =
         std::make_unique<Server>(world_, address, deployment_.sentinel_login, std::vector<Words>{});
+  server->is_sentinel = true;
   return *server;
 }
 

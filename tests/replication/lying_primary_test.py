@@ -91,7 +91,11 @@ def test_a_primary_that_closes_at_each_step(nodes: Nodes):
                  header + b"$%d\r\n" % len(rdb) + rdb[:-1]]
         talk.send(steps[number - 4])
     complaints = check_liar(nodes, script, tries=11)
-    assert 11 <= len(complaints) <= 22, complaints  # at least one line for each
+    for step in ("before any reply", "during the handshake", "before it replied to PSYNC",
+                 "before its snapshot began", "during the transfer of its snapshot"):
+        assert any(step in each for each in complaints), (step, complaints)
+    before_transfer = [each for each in complaints if "during the transfer" not in each]
+    assert len(before_transfer) == len(set(before_transfer)), complaints
 
 
 test_a_primary_that_closes_at_each_step.limit_s = 90
@@ -141,7 +145,8 @@ def test_answers_that_make_no_sense(nodes: Nodes):
         talk.send(answers[number % len(answers)])
         talk.wait_closed()
     complaints = check_liar(nodes, script, tries=len(answers))
-    assert len(complaints) == len(answers) - 1, complaints  # -LOADING is no reason to complain
+    # The first four get the same complaint, which is logged once, and -LOADING gets none.
+    assert len(complaints) == len(set(complaints)) == len(answers) - 4, complaints
 
 
 test_answers_that_make_no_sense.limit_s = 90

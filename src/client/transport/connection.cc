@@ -6,8 +6,17 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/link_error.h"
 
 namespace banyan::client {
+namespace {
+
+Error explain_invalid(Bytes input, const Error& error) {
+  if (!input.starts_with("HTTP/")) return error;
+  return {Errc::corrupt, "the peer speaks HTTP: " + clean_cause(input.substr(0, input.find('\r')))};
+}
+
+}  // namespace
 
 Connection::Connection(Loop& loop, const Address& to, ConnectionHandler& handler,
                        const ConnectionSettings& settings)
@@ -104,6 +113,7 @@ void Connection::read_replies() {
     return close({Errc::io, std::system_category().message(got.error)});
   silent_since_ = last_progress_ = loop_.now();
   has_written_since_read_ = false;
+  has_received_ = true;
   // Callbacks receive views and may destroy the connection, so the bytes live in a local variable.
   std::string held;
   if (held_.empty()) return take(Bytes(room.data(), got.count), held);
@@ -124,7 +134,7 @@ void Connection::take(Bytes input, std::string& held) {
       continue;
     }
     const Result<std::size_t> size = cutter_.find_end(input.substr(next));
-    if (!size) return close(size.error());
+    if (!size) return close(explain_invalid(input.substr(next), size.error()));
     if (*size == 0) {
       is_skipping_ = input.size() - next > bound_.bytes && input[next] != '>' &&
                      !requests_.empty() && requests_.front().raw != nullptr;

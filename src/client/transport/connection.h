@@ -101,6 +101,7 @@ class Connection final : private StreamHandler {
   std::size_t unsent() const { return unsent_.size(); }
   std::size_t awaited() const { return awaited_; }  // the number of outstanding replies
   std::uint64_t bytes_sent() const { return bytes_sent_; }
+  bool has_received() const { return has_received_; }  // any byte
   // When bytes were last sent or received, or when the attempt to connect began.
   Instant last_progress() const { return last_progress_; }
   // Returns the time from which the peer counts as silent. That is the last time when it sent bytes
@@ -158,7 +159,7 @@ class Connection final : private StreamHandler {
   std::uint64_t bytes_sent_ = 0;
   Instant last_progress_;
   Instant silent_since_;
-  bool has_written_since_read_ = false, was_full_ = false;
+  bool has_written_since_read_ = false, has_received_ = false, was_full_ = false;
   bool* is_destroyed_ = nullptr;  // set while a callback runs
 };
 

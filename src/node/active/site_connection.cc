@@ -1,5 +1,6 @@
 #include "node/active/site_connection.h"
 
+#include "base/link_error.h"
 #include "node/clients/worker.h"
 #include "resp/request_writer.h"
 
@@ -44,7 +45,7 @@ void SiteConnection::send(std::span<const Bytes> words, const OnReply& on_reply,
     if (!failure_.empty()) return;
     const Worker::Inside inside(node_.main_worker());
     if (!reply.is_error()) return on_reply(std::move(reply));
-    failure_ = reply.text;
+    failure_ = clean_cause(reply.text);
     is_refused_ = std::ranges::any_of(std::array{"ERR ", "NOAUTH", "NOPERM", "WRONGPASS", "DENIED"},
                                       [&](Bytes code) { return reply.text.starts_with(code); });
   });
@@ -57,8 +58,12 @@ void SiteConnection::around_read(const std::function<void()>& read) {
 }
 
 void SiteConnection::on_closed(const Error& cause) {
+  end(connection_.has_received() ? cause.describe() : closed_before_reply(cause.text()));
+}
+
+void SiteConnection::end(std::string failure) {
   const Worker::Inside inside(node_.main_worker());
-  if (failure_.empty()) failure_ = cause.describe();
+  if (failure_.empty()) failure_ = std::move(failure);
 }
 
 bool SiteConnection::has_failed() {
@@ -66,7 +71,7 @@ bool SiteConnection::has_failed() {
   const Instant heard_at = std::max(asked_at_, connection_.last_progress());
   if (failure_.empty() && awaited() > 0 &&
       node_.main_worker().loop().now() - heard_at > kReplyTimeout)
-    failure_ = "timed out waiting for a reply";
+    failure_ = connection_.is_open() ? kReplyTimedOut : kConnectTimedOut;
   return !failure_.empty();
 }
 

@@ -27,9 +27,10 @@ class SiteConnection final : private client::ConnectionHandler {
   bool is_refused() const { return is_refused_; }
 
  private:
-  void on_failed(const Error& cause) override { on_closed(cause); }
+  void on_failed(const Error& cause) override { end(cause.describe()); }
   void on_closed(const Error& cause) override;
   void around_read(const std::function<void()>& read) override;
+  void end(std::string failure);
   void send(std::span<const Bytes> words, const OnReply& on_reply, std::size_t times);
 
   Node& node_;

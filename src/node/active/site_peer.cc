@@ -83,6 +83,7 @@ void SitePeer::tick() {
 
 void SitePeer::watch() {
   reported_state_.reset();
+  failing_.error.clear();
   if (!addresses_.empty()) ask_for_nodes();
 }
 
@@ -90,6 +91,7 @@ void SitePeer::ask_for_nodes() {
   const bool is_linked = state() > SiteLink::State::down;
   if (connection_ && connection_->has_failed()) {
     failure_ = connection_->failure();
+    failed_ = asked_;
     is_refused_ = connection_->is_refused();
     connection_.reset();
   }
@@ -139,23 +141,43 @@ void SitePeer::make_links() {
   links_ = std::move(kept);
 }
 
+// Returns true if the links fail for a new cause. While an attempt is in progress, the cause of the
+// last one stays.
+bool SitePeer::note_failure(SiteLink::State worst) {
+  if (worst > SiteLink::State::down || context_.data.site().given_up().contains(name_)) {
+    failing_.error.clear();
+    return false;
+  }
+  std::string cause = failure_;
+  const Address* peer = &failed_;
+  for (const SiteLink& link : links_) {
+    if (link.state() != worst || link.failure().empty()) continue;
+    cause = link.failure();
+    peer = &link.address();
+  }
+  if (cause.empty()) return false;
+  failing_.peer = peer->to_string();
+  return failing_.error.set(cause, context_.now());
+}
+
 void SitePeer::report_state() {
   constexpr std::int64_t kSkewMaxMs = 10'000;
   if (std::exchange(is_skew_reported_, skew_ms() > kSkewMaxMs) < is_skew_reported_)
     context_.data.report_event("+clock-skew", fmt::format("{} is {} ms ahead", name_, skew_ms()));
   const SiteLink::State now = state();
+  const bool is_new_cause = note_failure(now);
+  const std::string& why = failing_.error.cause();
+  if (is_new_cause && reported_state_ == now)
+    context_.node.logger().warning("The link to the site {} at {} fails: {}", name_, failing_.peer,
+                                   why);
   if (now == SiteLink::State::catching_up || reported_state_ == now) return;
-  std::string why = failure_;
-  for (const SiteLink& link : links_)
-    if (link.state() == now && !link.failure().empty()) why = link.failure();
   // The first connection attempt is still in progress.
   if (!reported_state_ && now == SiteLink::State::down && why.empty()) return;
   reported_state_ = now;
   constexpr const char* kEvents[] = {"-peer-refused", "-peer-down", "+peer-exchange", "",
                                      "+peer-online"};
-  const bool has_reason = now <= SiteLink::State::down && !why.empty();
   context_.data.report_event(kEvents[static_cast<std::size_t>(now)],
-                             has_reason ? name_ + ": " + why : name_);
+                             why.empty() ? name_ : name_ + ": " + why);
 }
 
 }  // namespace banyan::node

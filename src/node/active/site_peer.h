@@ -9,6 +9,7 @@
 
 #include <list>
 
+#include "base/link_error.h"
 #include "node/active/site_link.h"
 
 namespace banyan::node {
@@ -31,6 +32,7 @@ class SitePeer {
   bool has_nothing_more() const;
   UnixMs clock() const { return context_.data.peers().clock(name_, context_.served); }
   const char* state_name() const;
+  const FailingLink& failing() const { return failing_; }  // its error is unset while all is well
   std::int64_t skew_ms() const { return links_.empty() ? 0 : links_.front().skew_ms(); }
   unsigned protocol() const;  // the lowest version of its links; 0 if one is down
   // Returns the age of the oldest write that this site has and the other one lacks.
@@ -46,6 +48,7 @@ class SitePeer {
   void ask_for_nodes();
   void take_nodes(const resp::Value& reply);
   void report_state();
+  bool note_failure(SiteLink::State worst);
 
   SiteContext& context_;
   SiteFeeds& feeds_;
@@ -56,7 +59,7 @@ class SitePeer {
   std::uint64_t first_lacked_ = 0;  // the section that lag_ms() found last
 
   std::optional<SiteConnection> connection_;
-  Address asked_;
+  Address asked_, failed_;  // the second is where failure_ came from
   std::size_t turn_ = 0;
   Instant asks_at_{};
   std::string failure_;
@@ -64,6 +67,7 @@ class SitePeer {
 
   std::optional<SiteLink::State> reported_state_;
   bool is_skew_reported_ = false;
+  FailingLink failing_{"site", "", name_, {}};
 };
 
 }  // namespace banyan::node

@@ -32,6 +32,7 @@ constexpr Section kSections[] = {
     {"stats", "Stats", by_default, stats_info},
     {"replication", "Replication", by_default, replication_info},
     {"active", "Active", if_any, active_info},
+    {"links", "Links", if_any, links_info},
     {"cpu", "CPU", by_default, cpu_info},
     {"modules", "Modules", by_default, no_lines},
     {"commandstats", "Commandstats", with_all, command_stats_info},
@@ -48,6 +49,7 @@ constexpr Section kSentinelSections[] = {
     {"clients", "Clients", by_default, clients_info},
     {"stats", "Stats", by_default, stats_info},
     {"cpu", "CPU", by_default, cpu_info},
+    {"links", "Links", if_any, links_info},
     {"sentinel", "Sentinel", by_default, sentinel_info},
 };
 

@@ -1,5 +1,7 @@
 #include "node/cluster/bus_links.h"
 
+#include <system_error>
+
 #include "base/check.h"
 #include "base/spare_room.h"
 #include "protocols/cluster/packed.h"
@@ -77,9 +79,9 @@ void BusLinks::Link::flush() {
   stream->watch_writable(!unsent.empty());
 }
 
-void BusLinks::close(LinkId id, bool is_refused, bool is_reset) {
-  links_.erase(id);
-  on_event_(cluster::Closed{id, is_refused, is_reset});
+void BusLinks::close(const cluster::Closed& event) {
+  links_.erase(event.link);
+  on_event_(event);
 }
 
 // An event may end the link, and destroy `link`.
@@ -88,8 +90,10 @@ void BusLinks::receive(Link& link) {
   std::array<char, 16 * 1024> room;
   const IoResult got = link.stream->read(room.data(), room.size());
   if (got.status == IoResult::Status::would_block) return;
+  if (got.status == IoResult::Status::closed) return close({id});
   if (got.status != IoResult::Status::ok)
-    return close(id, false, got.status != IoResult::Status::closed);
+    return close(
+        {.link = id, .is_reset = true, .error = std::system_category().message(got.error)});
   link.input.append(room.data(), got.count);
   bool is_there = true;
   while (is_there) is_there = take_frame(link);
@@ -97,17 +101,18 @@ void BusLinks::receive(Link& link) {
 
 bool BusLinks::take_frame(Link& link) {
   if (link.input.size() < cluster::kFrameStartBytes) return false;
+  const LinkId id = link.id;
   const Result<std::size_t> length = cluster::frame_bytes(link.input);
   if (!length || (link.peer.is_none() && *length > kStrangerFrameMax)) {
     report_rejected(link, length ? "it is too large for an unknown sender" : length.error().text());
-    close(link.id);
+    if (links_.contains(id)) close({id});
     return false;
   }
   if (link.input.size() < *length) return false;
   Result<cluster::Message> message = cluster::decode(Bytes(link.input).substr(0, *length));
   link.input.erase(0, *length);
   if (!message) report_rejected(link, message.error().text());
-  if (!message || message->header.type == ignored_) return true;
+  if (!message || message->header.type == ignored_) return links_.contains(id);
   if (link.stream->is_encrypted()) cluster::exchange_ports(*message);
   const cluster::NodeId& sender = message->header.sender;
   link.peer = is_known_(sender) ? sender : cluster::NodeId();
@@ -119,7 +124,6 @@ bool BusLinks::take_frame(Link& link) {
     link.peer_host = link.stream->peer().host;
     link.local_host = link.stream->local().host;
   }
-  const LinkId id = link.id;
   on_event_(
       cluster::Received{.link = id,
                         .peer_host = link.peer_host,
@@ -129,6 +133,7 @@ bool BusLinks::take_frame(Link& link) {
 }
 
 void BusLinks::report_rejected(const Link& link, Bytes why) {
+  if (!link.id.is_inbound) return on_event_(cluster::Unreadable{link.id, std::string(why)});
   if (loop_.now() < next_report_) return;
   next_report_ = loop_.now() + 60s;
   logger_.warning(
@@ -153,7 +158,7 @@ void BusLinks::close_useless(std::size_t unsent_max) {
     if (is_over) ++counts_.over_limit;
     if (is_over || is_idle) useless.push_back(id);
   }
-  for (const LinkId id : useless) close(id);
+  for (const LinkId id : useless) close({id});
   figures_.links = links_.size();
   figures_.bytes = bytes;
 }

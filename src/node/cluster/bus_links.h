@@ -7,8 +7,8 @@
 //              frame, and one of at most kStrangerFrameMax bytes for a stranger.
 // Threads      The main loop's, but for figures().
 // Failure      Closed: the peer cannot be reached, has closed the link, or sends something other
-//              than frames. A frame with invalid content is ignored. Both are logged, at most
-//              once a minute.
+//              than frames. A frame with invalid content is ignored. On an inbound link both
+//              are logged, at most once a minute; on another they are reported as Unreadable.
 #pragma once
 
 #include <array>
@@ -33,7 +33,9 @@ class BusLinks {
     void on_readable() override { owner.receive(*this); }
     void on_writable() override { flush(); }
     void on_connect_failed(const Error& cause) override {
-      owner.close(id, cause.text() == "Connection refused");
+      owner.close({.link = id,
+                   .is_refused = cause.text() == "Connection refused",
+                   .error = cause.describe()});
     }
     void flush();
 
@@ -63,7 +65,7 @@ class BusLinks {
   void hold_back(bool on);
   void close_all() { links_.clear(); }
   // Closes the link and reports it, as if the peer had closed it.
-  void close(cluster::LinkId id, bool is_refused = false, bool is_reset = false);
+  void close(const cluster::Closed& event);
   // Closes inbound links of strangers that send nothing, and links with more than `unsent_max`
   // unsent bytes (0: no limit).
   void close_useless(std::size_t unsent_max);
@@ -89,7 +91,7 @@ class BusLinks {
   void receive(Link& link);
   // False if there is no complete frame, or no link any more.
   bool take_frame(Link& link);
-  void report_rejected(const Link& link, Bytes why);
+  void report_rejected(const Link& link, Bytes why);  // may destroy the link
 
   Loop& loop_;
   Logger& logger_;

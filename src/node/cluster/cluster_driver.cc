@@ -387,7 +387,7 @@ void ClusterDriver::cut(const NodeId& peer, bool ours, bool theirs) {
   std::vector<LinkId> found;
   for (const auto& [id, link] : links_.all())
     if (peer_of(*link) == peer && (id.is_inbound ? theirs : ours)) found.push_back(id);
-  for (const LinkId id : found) links_.close(id);
+  for (const LinkId id : found) links_.close({id});
 }
 
 // ---- The role, and the data.

@@ -60,7 +60,8 @@ std::string link_lines(Node& node, Instant now) {
                        refusal->is_of_other_group ? "other_group" : "lacks_writes");
   if (!link.fault().empty()) out += fmt::format("replica_failed_write:{}\r\n", link.fault());
   if (!link.load_error().empty()) out += fmt::format("master_sync_error:{}\r\n", link.load_error());
-  if (!link.link_error().empty()) out += fmt::format("master_link_error:{}\r\n", link.link_error());
+  if (const std::string& account = link.trouble().account(); !account.empty())
+    out += fmt::format("master_link_error:{}\r\n", account);
   if (link.safekeeping().has_only_loaded()) out += "replica_only_loaded:1\r\n";
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",

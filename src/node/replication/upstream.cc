@@ -76,7 +76,7 @@ void Upstream::carry_out() {
     const link::Action action = actions_[i];
     std::visit(
         overloaded{
-            [&](const LogLine& a) { logger_.write(a); },
+            [&](const LogLine& a) { write_to_log(a); },
             [&](const link::Connect& a) {
               disconnect();
               const Address primary{a.primary.host, static_cast<std::uint16_t>(a.primary.port), {}};
@@ -113,6 +113,16 @@ void Upstream::carry_out() {
   actions_.clear();
   carrying_out_ = false;
   owner_.on_link_state();
+}
+
+// The attempts of a failing link log the same lines every second. Only the first is worth reading.
+void Upstream::write_to_log(const LogLine& line) {
+  using State = replication::ReplicaLink::State;
+  if (link_.state() == State::none || link_.state() > State::awaiting_snapshot)
+    attempt_lines_.clear();
+  const bool is_new = attempt_lines_.add(line.text, worker_.loop().now());
+  const bool is_repeated = !is_new && link_.trouble().error().is_set();
+  logger_.write(is_repeated ? LogLevel::verbose : line.level, line.text);
 }
 
 std::string Upstream::describe(Instant now) const {

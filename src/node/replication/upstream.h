@@ -106,6 +106,7 @@ class Upstream final : private StreamHandler {
   void on_connect_failed(const Error& error) override;
 
   void carry_out();
+  void write_to_log(const LogLine& line);
   void handle(const replication::link::BeginSnapshot& action);
   void handle(const replication::link::LoadSnapshot& action);
   void handle(const replication::link::AdoptSnapshot& action);
@@ -151,6 +152,7 @@ class Upstream final : private StreamHandler {
   std::unique_ptr<Stream> socket_;
   std::string unsent_;
   replication::LineReader lines_;
+  RecentTexts attempt_lines_;  // of the log, since data last arrived
 
   std::optional<replication::PayloadReader> payload_;
   std::unique_ptr<DataLoader> loader_;

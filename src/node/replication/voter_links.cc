@@ -42,9 +42,9 @@ VoterLinks::Link::Link(VoterLinks& links, std::string name, const replication::A
   if (!s.primary_user.empty()) words.emplace_back(s.primary_user);
   words.emplace_back(s.primary_password);
   connection.send(words, [this](const resp::Value& reply) {
-    if (reply.is_error())
+    if (reply.is_error() && owner.errors_[voter].set(reply.text, opened_at))
       owner.node_.logger().warning("The voter {} rejected the login with masterauth: {}", voter,
-                                   replication::printable(reply.text));
+                                   clean_cause(reply.text));
   });
 }
 
@@ -52,6 +52,23 @@ void VoterLinks::Link::on_connected() {
   connection.stream()->set_no_delay(true);
   const Address peer = connection.stream()->peer();
   owner.resolved_[voter] = replication::format_address(peer.host, peer.port);
+}
+
+void VoterLinks::Link::on_failed(const Error& cause) {
+  owner.note_failure(voter, cause.text());
+  end();
+}
+
+// If a connection that has worked ends, the next attempt shows the cause.
+void VoterLinks::Link::on_closed(const Error& cause) {
+  if (cause.code() == Errc::corrupt) owner.note_failure(voter, cause.text());
+  if (!connection.has_received()) owner.note_failure(voter, closed_before_reply(cause.text()));
+  end();
+}
+
+void VoterLinks::note_failure(const std::string& voter, Bytes cause) {
+  if (LinkError& error = errors_[voter]; error.set(cause, node_.main_worker().loop().now()))
+    node_.logger().warning("The link to the voter {} fails: {}", voter, error.cause());
 }
 
 void VoterLinks::Link::end() {
@@ -69,6 +86,7 @@ void VoterLinks::Link::send(const VoterQuestion& question) {
       wants_short_form = true;
       return send(question);
     }
+    if (!answer.is_error()) links.errors_.erase(voter);
     const auto owed = links.promise_asked_.extract(voter);
     if (owed && question.kind == VoterQuestion::Kind::promise && !answer.is_error() &&
         asked_at - owed.mapped() <= kPromiseTimeMax)
@@ -86,8 +104,11 @@ void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
   const Instant now = node_.main_worker().loop().now();
   std::unique_ptr<Link>& link = links_[voter];
   if (link != nullptr && link->connection.awaited() > 0 &&
-      now - link->asked_at > kReplyTimeout + (link->connection.is_open() ? 2 * promise_time_ : 0s))
+      now - link->asked_at >
+          kReplyTimeout + (link->connection.is_open() ? 2 * promise_time_ : 0s)) {
+    note_failure(voter, link->connection.is_open() ? kReplyTimedOut : kConnectTimedOut);
     link.reset();
+  }
   if (link != nullptr && link->is_doubted && now - link->opened_at > kReplyTimeout) link.reset();
   if (link == nullptr) {
     link = std::make_unique<Link>(*this, voter, *address);

@@ -5,7 +5,7 @@
 //              that get no reply.
 // Threads      The main worker's.
 // Failure      A connection that fails, or does not answer for kReplyTimeout and twice
-//              promise_time(), is replaced at the next request.
+//              promise_time(), is replaced at the next request. The log names each cause once.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/link_error.h"
 #include "client/transport/connection.h"
 #include "node/node.h"
 #include "node/replication/voter_messages.h"
@@ -50,8 +51,8 @@ class VoterLinks {
   struct Link final : client::ConnectionHandler {
     Link(VoterLinks& links, std::string name, const replication::Address& address);
     void on_connected() override;
-    void on_failed(const Error&) override { end(); }
-    void on_closed(const Error&) override { end(); }
+    void on_failed(const Error& cause) override;
+    void on_closed(const Error& cause) override;
     void end();
     void send(const VoterQuestion& question);
 
@@ -63,11 +64,14 @@ class VoterLinks {
     client::Connection connection;
   };
 
+  void note_failure(const std::string& voter, Bytes cause);
+
   Node& node_;
   const OnAnswer on_answer_;
   FindNode find_node_;
   std::map<std::string, std::unique_ptr<Link>> links_;
   std::map<std::string, std::string> resolved_;
+  std::map<std::string, LinkError> errors_;  // of the voters that have not answered since
   // When each voter was first asked for an outstanding promise, even if connections have timed out
   // since then.
   std::map<std::string, Instant> promise_asked_;

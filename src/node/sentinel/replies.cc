@@ -120,6 +120,7 @@ void reply_peer(resp::ReplyWriter& reply, const Sentinel& sentinel, const sentin
   fields.add("last-ok-ping-reply", now - peer.commands.alive_at());
   fields.add("last-ping-reply",
              now - std::max(peer.commands.answered_at(), peer.commands.alive_at()));
+  fields.add_if("last-error", peer.health.error.cause());
   if (peer.down_since) fields.add("s-down-time", now - *peer.down_since);
   if (is_primary && is_agreed_down(group))
     fields.add("o-down-time", now - *group.agreed_down_since);

@@ -37,10 +37,15 @@ class SentinelLinks {
       owner.on_event_(sentinel::Connected{id, local.host, local.port});
     }
     void on_failed(const Error& cause) override {
-      owner.close({.link = id, .is_refused = cause.text() == "Connection refused"});
+      owner.close({.link = id,
+                   .is_refused = cause.text() == "Connection refused",
+                   .error = cause.describe()});
     }
     void on_closed(const Error& cause) override {
-      owner.close({.link = id, .is_orderly = cause.code() == Errc::closed});
+      owner.close({.link = id,
+                   .is_orderly = cause.code() == Errc::closed,
+                   .is_invalid = cause.code() == Errc::corrupt,
+                   .error = cause.describe()});
     }
     // The core knows what it has asked.
     void on_push(const resp::Value& value) override { on_reply(value); }

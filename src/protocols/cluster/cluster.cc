@@ -117,6 +117,8 @@ void Cluster::handle(const Closed& event, Step& step) {
   if (!on_search_event(event, step)) on_closed(event, step);
 }
 
+void Cluster::handle(const Unreadable& event, Step& step) { on_unreadable(event, step); }
+
 void Cluster::handle(const Unacknowledged& event, Step& step) { on_unacknowledged(event, step); }
 
 void Cluster::handle(const DataSeen& event, Step& step) {

@@ -82,6 +82,7 @@ class Cluster {
   auto run(Time now, Actions& out, F&& act);
   void handle(const Connected& event, Step& step);
   void handle(const Closed& event, Step& step);
+  void handle(const Unreadable& event, Step& step);
   void handle(const Received& event, Step& step);
   void handle(const Stored& event, Step& step);
   void handle(const DataSeen& event, Step& step);

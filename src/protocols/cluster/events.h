@@ -40,6 +40,11 @@ struct Closed {  // or could not be connected
   LinkId link;
   bool is_refused = false;  // the machine answers, but refuses the connection
   bool is_reset = false;    // and not closed in an orderly way; a firewall does that, too
+  std::string error = "connection lost";
+};
+struct Unreadable {  // a message that is ignored, or bytes after which Closed follows
+  LinkId link;
+  std::string error;
 };
 struct Received {
   LinkId link;
@@ -89,8 +94,8 @@ struct LoadSeen {
   NodeId replica;
   bool is_loading = false;
 };
-using Event =
-    std::variant<Connected, Closed, Received, Stored, DataSeen, Paused, Unacknowledged, LoadSeen>;
+using Event = std::variant<Connected, Closed, Unreadable, Received, Stored, DataSeen, Paused,
+                           Unacknowledged, LoadSeen>;
 
 // ---- Actions.
 struct Connect {

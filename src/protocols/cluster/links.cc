@@ -95,6 +95,12 @@ void connect(Node& node, Step& step) {
   step.out.push_back(Connect{{node.link}, node.address});
 }
 
+// An error that this link has already had explains the silence better.
+void note_timeout(Node& node, Step& step) {
+  if (!node.link_error.is_set() || node.judged_link != node.link)
+    note_link_error(node, node.is_connected ? kReplyTimedOut : kConnectTimedOut, step);
+}
+
 void judge_silence(Node& node, Step& step) {
   const Duration timeout = step.state.settings.node_timeout;
   const Duration patience = std::min<Duration>(timeout / 2, kAnswerTime);
@@ -102,6 +108,7 @@ void judge_silence(Node& node, Step& step) {
                          step.real - node.heard_at > timeout;
   if (!is_silent || step.is_late || node.has(kSilent | kFailed)) return;
   node.set(kSilent, true);
+  if (!node.link_error.is_set() && !node.has(kNoAddress)) note_timeout(node, step);
   step.state.gossip.push_back(describe(node, step));
   ping_replicas(node, step);  // they need the news first
   judge_failure(node, step);
@@ -198,7 +205,10 @@ void keep_links(Step& step) {
       miss_address(node, step);
       continue;
     }
-    if (is_stuck(node, step)) drop_link(node, step);
+    if (is_stuck(node, step)) {
+      note_timeout(node, step);
+      drop_link(node, step);
+    }
     if (node.link == 0 && step.now - node.linked_at >= kReconnectPause) connect(node, step);
     if (node.is_connected && !node.waiting_since && step.real - node.answered_at > pauses.shortest)
       due.push_back(&node);
@@ -232,6 +242,9 @@ void on_closed(const Closed& event, Step& step) {
   if (found == step.state.links.end()) return;
   Node& node = step.state.nodes.at(found->second);
   const bool breaks = node.is_connected;
+  // If a link that has worked ends, the next attempt shows the cause.
+  if (node.judged_link != node.link)
+    note_link_error(node, breaks ? closed_before_reply(event.error) : event.error, step);
   forget_link(node, step);
   if (breaks) {
     node.has_hung_up |= !event.is_reset;
@@ -245,6 +258,20 @@ void on_closed(const Closed& event, Step& step) {
   } else {
     node.refusals.end();
   }
+}
+
+void on_unreadable(const Unreadable& event, Step& step) {
+  const auto found = step.state.links.find(event.link.number);
+  if (event.link.is_inbound || found == step.state.links.end()) return;
+  note_link_error(step.state.nodes.at(found->second), event.error, step);
+}
+
+void note_link_error(Node& node, Bytes cause, Step& step) {
+  node.judged_link = node.link;
+  if (node.link_error.set(cause, step.real))
+    step.log(Level::warning,
+             fmt::format("The link to the cluster bus at {}:{} fails: {}", node.address.host,
+                         node.address.bus_port, node.link_error.cause()));
 }
 
 void drop_link(Node& node, Step& step) {
@@ -326,6 +353,10 @@ bool on_answer(Node& node, Step& step) {
   node.waiting_since.reset();
   forget_break(node);  // not when connected: a process that ends may still take connections
   if (!node.pings.empty()) node.waiting_since = step.now;
+  node.judged_link = node.link;
+  if (node.link_error.clear())
+    step.log(Level::notice, fmt::format("The link to the cluster bus at {}:{} works again.",
+                                        node.address.host, node.address.bus_port));
   if (node.has(kSilent)) node.note_change(step.now);
   node.set(kSilent, false);
   if (node.has(kFailed)) judge_recovery(node, step);

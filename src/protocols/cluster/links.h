@@ -25,6 +25,9 @@ namespace banyan::cluster {
 void keep_links(Step& step);
 void on_connected(std::uint64_t link, Step& step);
 void on_closed(const Closed& event, Step& step);
+void on_unreadable(const Unreadable& event, Step& step);
+// Keeps the cause for INFO until the node answers again, and logs it if it is new.
+void note_link_error(Node& node, Bytes cause, Step& step);
 void drop_link(Node& node, Step& step);
 // Gives the link up as broken, and opens another one at once.
 void replace_link(Node& node, Step& step);

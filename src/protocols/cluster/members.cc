@@ -76,6 +76,7 @@ Node* on_introduced(Node& called, const Header& header, const std::string& host,
   if (called.id == header.sender) return &called;
   if (!called.has(kHandshake)) {
     called.set(kNoAddress, true);
+    note_link_error(called, "another node answers at this address", step);
     drop_link(called, step);
     step.changed();
     return nullptr;

@@ -25,6 +25,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/link_error.h"
 #include "base/rng.h"
 #include "protocols/cluster/events.h"
 #include "protocols/cluster/nodes_conf.h"
@@ -95,6 +96,8 @@ struct Node {
   Instant heard_at{};                           // by whatever message
   Instant answered_at{};                        // when the last ping that it answered was sent
   Instant pinged_at{};
+  LinkError link_error{};
+  std::uint64_t judged_link = 0;  // the last that has brought an answer, or the present error
 
   // See members.h.
   bool may_not_know_us = false;

@@ -11,8 +11,9 @@ LineReader::Outcome LineReader::next(Bytes& input) {
   complete_ = false;
   const std::size_t end = input.find('\n');
   const Bytes part = input.substr(0, end);
-  if (line_.size() + part.size() > kLineMax) return Outcome::too_long;
-  line_ += part;
+  const std::size_t room = kLineMax - line_.size();
+  line_ += part.substr(0, room);
+  if (part.size() > room && !line_.starts_with('-')) return Outcome::too_long;
   if (end == Bytes::npos) {
     input = {};
     return Outcome::need_more;

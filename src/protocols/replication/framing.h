@@ -6,7 +6,8 @@
 // Invariants   A reader takes exactly its own bytes from the front of `input` and leaves the rest.
 //              The result does not depend on how the network splits the bytes.
 // Threads      None.
-// Failure      A line longer than kLineMax is an error, and is not buffered any further.
+// Failure      No more than kLineMax bytes of a line are buffered. A longer error reply is cut
+//              there, because its beginning names the cause. Any other longer line is an error.
 #pragma once
 
 #include <array>

@@ -45,6 +45,22 @@ TEST(LineReaderTest, a_line_without_end_is_reported_at_the_limit) {
   EXPECT_EQ(reader.line(), "ok");
 }
 
+TEST(LineReaderTest, a_long_error_reply_is_cut_however_it_arrives) {
+  const std::string text = "-DENIED " + std::string(5000, 'x') + "\r\n+OK\r\n";
+  for (const std::size_t step : {1UL, 700UL, text.size()}) {
+    LineReader reader;
+    std::vector<std::string> lines;
+    for (std::size_t at = 0; at < text.size(); at += step) {
+      for (Bytes input = Bytes(text).substr(at, step); !input.empty();) {
+        const LineReader::Outcome outcome = reader.next(input);
+        ASSERT_NE(outcome, LineReader::Outcome::too_long);
+        if (outcome == LineReader::Outcome::line) lines.push_back(reader.line());
+      }
+    }
+    EXPECT_EQ(lines, (std::vector<std::string>{text.substr(0, LineReader::kLineMax), "+OK"}));
+  }
+}
+
 TEST(PayloadReaderTest, takes_exactly_the_announced_length) {
   PayloadReader reader(5);
   Bytes input = "abc";

@@ -182,7 +182,7 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
     leave(now, out);
   }
   primary_ = event.primary;
-  link_error_.clear();
+  trouble_.clear();
   hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
   start_attempt(now, "Connecting to the primary {}:{}.", out);
 }
@@ -241,11 +241,12 @@ void ReplicaLink::leave(Instant now, Actions& out) {
 
 // Retries at once if the last attempt is old enough, because the primary may trim its backlog
 // meanwhile; otherwise tick() does it later.
-void ReplicaLink::retry(Instant now, Actions& out) {
+void ReplicaLink::retry(Instant now, Actions& out, Bytes cause) {
   const bool was_streaming = state_ == State::streaming;
-  // The callers log the cause last.
-  if (const auto* const cause = out.empty() ? nullptr : std::get_if<LogLine>(&out.back()))
-    link_error_ = cause->text;
+  // The callers log the failure last.
+  const auto* const line = out.empty() ? nullptr : std::get_if<LogLine>(&out.back());
+  const bool is_of_snapshot = has_snapshot() || (state_ == State::awaiting_snapshot && incoming_);
+  trouble_.set(line ? Bytes(line->text) : Bytes(), cause, is_of_snapshot || !fault_.empty(), now);
   leave(now, out);
   if (now < next_attempt_) return;
   start_attempt(now,
@@ -279,13 +280,14 @@ void ReplicaLink::handle(const ConnectFailed& event, Instant now, Actions& out) 
       fmt::format("Cannot connect to the primary {}: {}", host_and_port(*primary_),
                   printable(event.error)),
       out);
-  retry(now, out);
+  retry(now, out, event.error);
 }
 
 void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
   if (!has_socket_) return;  // of a link we gave up
   has_socket_ = false;
-  const std::string why = event.error.empty() ? "connection lost" : printable(event.error);
+  std::string why = event.error.empty() ? "connection lost" : printable(event.error);
+  if (state_ == State::ping_sent) why = closed_before_reply(why);
   switch (state_) {
     case State::none:
     case State::connect:
@@ -336,7 +338,7 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
     case State::streaming:
       break;
   }
-  retry(now, out);
+  retry(now, out, why);
 }
 
 // ---- Snapshots.
@@ -350,6 +352,7 @@ void ReplicaLink::begin_snapshot(std::int64_t length, std::string mark, Actions&
       out);
   // A snapshot from a socket is loaded while it arrives.
   if (session_.load_from_socket) say_loading(out);
+  trouble_.on_accepted();
   ++snapshot_number_;
   snapshot_length_ = mark.empty() ? length : -1;
   snapshot_received_ = 0;
@@ -428,7 +431,7 @@ void ReplicaLink::begin_streaming(Instant now, Actions& out) {
   last_io_ = now;
   down_since_.reset();
   safekeeping_.on_in_step();
-  link_error_.clear();
+  trouble_.clear();
   load_error_.clear();
   out.emplace_back(ResumeStream{position_});
   send_ack(now, out);  // after a diskless transfer, the primary waits for it

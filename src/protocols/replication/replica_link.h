@@ -32,6 +32,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "protocols/replication/link_trouble.h"
 #include "protocols/replication/safekeeping.h"
 #include "protocols/replication/types.h"
 
@@ -210,8 +211,7 @@ class ReplicaLink {
   const std::string& fault() const { return fault_; }            // empty: none
   bool is_torn() const { return is_torn_; }                      // the data are of no position
   const std::string& load_error() const { return load_error_; }  // of the last snapshot
-  // Why the last attempt to reach this primary failed, as the log says it. Empty: none has.
-  const std::string& link_error() const { return link_error_; }
+  const LinkTrouble& trouble() const { return trouble_; }
   bool has_unsynced() const;  // the disk has not reported all that took effect
   Instant last_io() const { return last_io_; }
   std::optional<Instant> down_since() const { return down_since_; }
@@ -240,7 +240,7 @@ class ReplicaLink {
   void become_primary(link::Actions& out);
   void start_attempt(Instant now, Bytes headline, link::Actions& out);
   void leave(Instant now, link::Actions& out);
-  void retry(Instant now, link::Actions& out);
+  void retry(Instant now, link::Actions& out, Bytes cause = {});
   void retry_later(Instant now, link::Actions& out);
   void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
   State step_after(State step) const;
@@ -268,7 +268,9 @@ class ReplicaLink {
   std::optional<Address> primary_;
   std::optional<Position> position_, incoming_;  // of our data; of the snapshot under way
   std::optional<std::int64_t> fsynced_;
-  std::string fault_, load_error_, link_error_;
+  LinkTrouble trouble_;
+  std::string fault_, load_error_;
+  std::string psync_refusal_;  // the reply after which this attempt has sent SYNC
   bool is_torn_ = false;
   Duration useless_pause_{};
   Instant last_useless_{};

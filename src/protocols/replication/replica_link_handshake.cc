@@ -62,12 +62,13 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
   last_io_ = now;
   if (state_ == State::ping_sent) return on_ping_reply(line, now, out);
   if (line[0] == '-') {
-    if (state_ == State::auth_sent) {
+    // Without a login PSYNC would fail too, if the primary did not close the connection first.
+    if (state_ == State::auth_sent || line.starts_with("-NOAUTH")) {
       say(Level::warning,
           fmt::format("The primary {} rejected the login (check masteruser and masterauth): {}",
-                      host_and_port(*primary_), printable(line)),
+                      host_and_port(*primary_), clean_cause(line)),
           out);
-      return retry(now, out);
+      return retry(now, out, line);
     }
     const char* what = state_ == State::port_sent   ? "listening-port"
                        : state_ == State::ip_sent   ? "ip-address"
@@ -75,7 +76,7 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
                                                     : "version";
     say(Level::notice,
         fmt::format("The primary {} does not accept REPLCONF {}; continuing without it: {}",
-                    host_and_port(*primary_), what, printable(line)),
+                    host_and_port(*primary_), what, clean_cause(line)),
         out);
   }
   take_step(step_after(state_), out);
@@ -97,9 +98,9 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
       !line.starts_with("-STALE") && !line.starts_with("-ERR operation not permitted")) {
     say(Level::warning,
         fmt::format("The primary {} replied to PING with an error: '{}'", host_and_port(*primary_),
-                    printable(line)),
+                    clean_cause(line)),
         out);
-    return retry(now, out);
+    return retry(now, out, line);
   }
   if (line.starts_with("-NOAUTH") && step_after(State::ping_sent) != State::auth_sent)
     say(Level::warning,
@@ -237,25 +238,27 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
   if (line.starts_with("-NOMASTERLINK") || line.starts_with("-LOADING")) {
     say(Level::notice,
         fmt::format("The primary {} is unable to PSYNC at present; retrying later: {}",
-                    host_and_port(*primary_), printable(line)),
+                    host_and_port(*primary_), clean_cause(line)),
         out);
-    return retry(now, out);
+    return retry(now, out, line);
   }
-  if (line.starts_with("-ERR")) {
+  if (line.starts_with("-ERR") || line.starts_with("-NOPERM")) {
     say(Level::notice,
-        fmt::format("The primary {} refused PSYNC: {}", host_and_port(*primary_), printable(line)),
+        fmt::format("The primary {} refused PSYNC: {}", host_and_port(*primary_),
+                    clean_cause(line)),
         out);
   } else {
     say(Level::warning,
         fmt::format("The primary {} sent an invalid reply to PSYNC: {}", host_and_port(*primary_),
-                    printable(line)),
+                    clean_cause(line)),
         out);
   }
   // A voter cannot fall back to SYNC, whose reply has neither the epoch nor the offset.
-  if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
-  if (!accepts({Position{}}, false, now, out)) return retry(now, out);
+  if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out, line);
+  if (!accepts({Position{}}, false, now, out)) return retry(now, out, line);
   say(Level::notice, "Falling back to the older command SYNC.", out);
   incoming_.reset();
+  psync_refusal_ = line;
   state_ = State::awaiting_snapshot;
   out.emplace_back(SendCommand{{"SYNC"}});
 }
@@ -287,7 +290,7 @@ void ReplicaLink::on_continue(const std::string& line, Instant now, Actions& out
   if (!position_ || !fault_.empty() || (!rest.empty() && (rest[0] != ' ' || !is_replid(replid)))) {
     say(Level::warning,
         fmt::format("The primary {} sent an invalid reply to PSYNC: {}", host_and_port(*primary_),
-                    printable(line)),
+                    clean_cause(line)),
         out);
     return retry(now, out);
   }
@@ -329,8 +332,9 @@ void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& 
     // Each attempt may cost the other server a snapshot.
     const Duration pause = (now - safekeeping_.refusal()->since) / 2;
     next_attempt_ = now + std::clamp(pause, kRetryPause, Safekeeping::kFoundWithin);
-    return retry(now, out);
+    return retry(now, out, "this replica keeps its data, because the primary lacks some of them");
   }
+  trouble_.on_accepted();
   incoming_ = theirs.front();
   state_ = State::awaiting_snapshot;
   say(Level::notice,
@@ -359,18 +363,20 @@ void ReplicaLink::on_snapshot_header(const std::string& line, Instant now, Actio
     if (const auto length = parse_offset(text)) return begin_snapshot(*length, {}, out);
     say(Level::warning,
         fmt::format("The primary {} sent an invalid snapshot length: {}", host_and_port(*primary_),
-                    printable(line)),
+                    clean_cause(line)),
         out);
   } else if (line[0] == '-') {
     say(Level::warning,
         fmt::format("The primary {} cancelled the full synchronisation: {}",
-                    host_and_port(*primary_), printable(Bytes(line).substr(1))),
+                    host_and_port(*primary_), clean_cause(Bytes(line).substr(1))),
         out);
+    // If SYNC is refused too, the remedy is to allow PSYNC.
+    return retry(now, out, incoming_ ? line : psync_refusal_);
   } else {
     say(Level::warning,
         fmt::format("Expected a snapshot from {}, but received '{}'. Check that this is the "
                     "address of the primary.",
-                    host_and_port(*primary_), printable(line)),
+                    host_and_port(*primary_), clean_cause(line)),
         out);
   }
   retry(now, out);

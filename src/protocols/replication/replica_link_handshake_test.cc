@@ -105,6 +105,9 @@ TEST_F(ReplicaLinkTest, names_a_missing_password) {
   after(Connected{});
   after_line("-NOAUTH Authentication required.");
   EXPECT_TRUE(said("requires a password, but masterauth is not set"));
+  after_line("-NOAUTH Authentication required.");
+  EXPECT_EQ(link.trouble().error().cause(), "NOAUTH Authentication required.");
+  expect_retry_after_pause();
 }
 
 TEST_F(ReplicaLinkTest, a_primary_that_knows_no_replconf_is_still_a_primary) {

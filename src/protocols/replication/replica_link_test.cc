@@ -114,7 +114,7 @@ TEST_F(ReplicaLinkTest, a_link_lost_while_loading_does_not_waste_the_snapshot) {
   EXPECT_EQ(find<AdoptSnapshot>()->position, (Position{kIdA, 500}));
   EXPECT_FALSE(find<ResumeStream>());
   EXPECT_TRUE(find<Connect>());
-  EXPECT_TRUE(link.link_error().ends_with("broke while its snapshot was being loaded."));
+  EXPECT_TRUE(link.trouble().account().ends_with("broke while its snapshot was being loaded."));
   EXPECT_EQ(link.position(), (Position{kIdA, 500}));
 }
 
@@ -244,6 +244,35 @@ TEST_F(ReplicaLinkTest, says_at_which_step_the_primary_closed) {
   expect_closed("broke during the transfer of its snapshot: connection lost");
   until_streaming();
   expect_closed("The replication link to the primary 10.0.0.1:6379 is closed.");
+}
+
+TEST_F(ReplicaLinkTest, keeps_the_cause_until_the_primary_accepts_it) {
+  follow();
+  after(ConnectFailed{"Connection refused"});
+  EXPECT_EQ(link.trouble().error().cause(), "Connection refused");
+  const Instant first = now;
+  const auto ask_again = [&] {
+    after(1s);
+    after(Connected{});
+    for (const char* line : {"+PONG", "+OK", "+OK"}) after_line(line);
+  };
+  ask_again();
+  after_line("-NOPERM no psync");
+  after_line("-NOPERM no sync");
+  EXPECT_EQ(link.trouble().error().cause(), "NOPERM no psync");
+  EXPECT_EQ(link.trouble().error().since(), first);
+  ask_again();
+  after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
+  EXPECT_FALSE(link.trouble().error().is_set());
+  after_line("$10");
+  after(Closed{"reset"});
+  ask_again();
+  after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
+  after_line("$10");
+  EXPECT_EQ(link.trouble().error().cause(), "reset") << "no snapshot has succeeded yet";
+  after(SnapshotReceived{2});
+  after(SnapshotLoaded{2, ""});
+  EXPECT_FALSE(link.trouble().error().is_set());
 }
 
 TEST_F(ReplicaLinkTest, a_line_without_end_ends_the_link) {

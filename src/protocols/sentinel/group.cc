@@ -96,6 +96,16 @@ Address Step::ours(const Group& group, const Address& address) const {
   return replica == group.replicas.end() ? address : replica->address;
 }
 
+std::string Self::client_name(LinkKind kind) const {
+  return fmt::format("sentinel-{}-{}", run_id.substr(0, 8),
+                     kind == LinkKind::commands ? "cmd" : "pubsub");
+}
+
+std::string command_name(const Group& group, const Peer& peer, const std::string& name) {
+  const auto found = group.settings.renamed_commands.find(name);
+  return peer.is_data() && found != group.settings.renamed_commands.end() ? found->second : name;
+}
+
 const char* to_string(Peer::Kind kind) {
   switch (kind) {
     case Peer::Kind::primary:

@@ -19,7 +19,7 @@
 #include "protocols/quorum/opinions.h"
 #include "protocols/sentinel/configuration.h"
 #include "protocols/sentinel/info.h"
-#include "protocols/sentinel/link.h"
+#include "protocols/sentinel/link_health.h"
 #include "protocols/sentinel/names.h"
 #include "protocols/sentinel/scripts.h"
 
@@ -64,6 +64,7 @@ struct Peer {
   std::string run_id{};
   CommandLink commands;
   Link messages;
+  LinkHealth health{};
   AwakeInstant message_at{};  // the last on the link for messages
   std::optional<AwakeInstant> down_since{};
   std::optional<AwakeInstant> last_down{};
@@ -230,6 +231,7 @@ struct Self {
   Address kept(const Address& address) const {
     return resolves_hostnames ? address : Address{names.ip_of(address.host), address.port};
   }
+  std::string client_name(LinkKind kind) const;  // of our connections to peers
   bool signs_hellos() const { return sign && !password.empty(); }
   bool may_be_host(Bytes host) const { return resolves_hostnames || is_ip(host); }
   std::string run_id;
@@ -279,6 +281,9 @@ struct Step {
   // Maps the address that another Sentinel uses for a server of this group to ours.
   Address ours(const Group& group, const Address& address) const;
 };
+
+// The name of this command on a data server, after rename-command.
+std::string command_name(const Group& group, const Peer& peer, const std::string& name);
 
 const char* to_string(Peer::Kind kind);        // "master", "slave", "sentinel"
 const char* to_string(Failover::State state);  // as SENTINEL MASTER says it

@@ -208,7 +208,7 @@ struct GroupForTest : testing::Test {
     std::string line;
     for (const std::string& word : send.words) line += (line.empty() ? "" : " ") + word;
     if (name != "PING" && name != "INFO") commands.emplace_back(host, line);
-    if (name == "SLAVEOF" && !refusals.contains(name)) {
+    if (name == "SLAVEOF" && !refusals.contains(name) && send.words[1] != "CHECK-PERMISSION") {
       servers[host].is_replica = send.words[1] != "NO";
       servers[host].follows = send.words[1];
     }

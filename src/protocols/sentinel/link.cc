@@ -1,6 +1,21 @@
 #include "protocols/sentinel/link.h"
 
 namespace banyan::sentinel {
+namespace {
+
+// SCRIPT KILL gets no name: there is no harmless way to find out when it is no longer refused.
+std::string permission_of(const std::vector<std::string>& words) {
+  const Bytes second = words.size() > 1 ? Bytes(words[1]) : Bytes();
+  if (second == "KILL" && words.size() == 2) return {};
+  const bool is_subcommand = second == "KILL" || second == "SETNAME" || words[0] == "SENTINEL";
+  return is_subcommand ? words[0] + ' ' + words[1] : words[0];
+}
+
+}  // namespace
+
+bool is_sign_of_life(Bytes text) {
+  return text == "PONG" || text.starts_with("LOADING") || text.starts_with("MASTERDOWN");
+}
 
 void Link::connect_if_due(const Address& to, Duration pause, AwakeInstant now, Actions& out) {
   if (!is_down() || (attempted_at_ && now - *attempted_at_ < pause)) return;
@@ -26,7 +41,7 @@ void Link::drop(AwakeInstant now, Actions& out) {
 }
 
 void CommandLink::send(Request request, std::vector<std::string> words, Actions& out) {
-  pending_.push_back(request);
+  pending_.push_back({request, permission_of(words)});
   out.push_back(Send{id(), std::move(words)});
 }
 
@@ -41,12 +56,12 @@ void CommandLink::ping_if_due(std::string command, Duration period, AwakeInstant
   send(Request::ping, {std::move(command)}, out);
 }
 
-std::optional<CommandLink::Request> CommandLink::take_request() {
+std::optional<CommandLink::Sent> CommandLink::take_request() {
   vanishing_.end();
   if (pending_.empty()) return std::nullopt;
-  const Request request = pending_.front();
+  Sent sent = std::move(pending_.front());
   pending_.pop_front();
-  return request;
+  return sent;
 }
 
 void CommandLink::on_ping_reply(bool is_alive, AwakeInstant now) {

@@ -17,8 +17,12 @@
 
 namespace banyan::sentinel {
 
+// Whether this answer to PING, which is PONG or an error, shows that the peer is alive.
+bool is_sign_of_life(Bytes text);
+
 class Link {
  public:
+  static constexpr Duration kConnectMax = 3s;
   enum class State : std::uint8_t { down, connecting, up };
 
   explicit Link(LinkId id) : id_(id) {}
@@ -63,6 +67,10 @@ class CommandLink : public Link {
     rights,
     other
   };
+  struct Sent {
+    Request request;
+    std::string command;  // as permissions know it: "INFO", "CLIENT KILL"; see link.cc
+  };
   static constexpr std::size_t kPendingMax = 100;
 
   CommandLink(PeerId peer, AwakeInstant now)
@@ -71,7 +79,7 @@ class CommandLink : public Link {
   void send(Request request, std::vector<std::string> words, Actions& out);
   void ping_if_due(std::string command, Duration period, AwakeInstant now, Actions& out);
   // The request that the next reply belongs to; nullopt: there is none.
-  std::optional<Request> take_request();
+  std::optional<Sent> take_request();
   void on_ping_reply(bool is_alive, AwakeInstant now);
   void on_closed(AwakeInstant now);
   void on_refused(AwakeInstant now);
@@ -96,7 +104,7 @@ class CommandLink : public Link {
   }  // the last answer to PING, errors included
 
  private:
-  std::deque<Request> pending_;
+  std::deque<Sent> pending_;
   std::optional<AwakeInstant> owed_since_;  // the first PING that was not answered
   AwakeInstant alive_at_;
   AwakeInstant answered_at_{};

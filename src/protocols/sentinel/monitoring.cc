@@ -7,12 +7,12 @@
 #include "base/check.h"
 #include "protocols/sentinel/hello.h"
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/link_checks.h"
 #include "protocols/sentinel/loading.h"
 
 namespace banyan::sentinel {
 namespace {
 
-constexpr Duration kConnectMax = 3s;
 constexpr std::size_t kReplicasMax = 10'000;  // what INFO may make us remember
 // A refused connection is retried soon, to find out whether the process has ended or only restarts.
 constexpr Duration kRefusedPause = 20ms, kRefusedPauses = 30s;
@@ -31,11 +31,28 @@ bool is_urgent(const Group& group, const Peer& peer, const Step& step) {
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
+struct Login {
+  std::string user, password;
+};
+
+Login login_at(const Group& group, const Peer& peer, const Self& self) {
+  if (peer.is_data() && group.settings.auth_pass.empty())
+    return {self.server_user, self.server_password};
+  if (peer.is_data()) return {group.settings.auth_user, group.settings.auth_pass};
+  if (self.password.empty()) return {{}, self.own_password};
+  return {self.user, self.password};
+}
+
+bool has_user(const Group& group, const Peer& peer, const Self& self) {
+  return !login_at(group, peer, self).user.empty() ||
+         (peer.is_data() && !group.settings.auth_user.empty());
+}
+
 // FAILOVER is needed only in a handover, when it is too late to learn that it is not allowed. With
 // this argument it has no effect, and the answer shows whether we may use it.
 void check_rights(const Group& group, Peer& peer, Step& step) {
   const bool was_checked = std::exchange(peer.are_rights_checked, true);
-  if (group.settings.auth_user.empty() || (was_checked && peer.missing_rights.empty())) return;
+  if (!has_user(group, peer, step.self) || (was_checked && peer.missing_rights.empty())) return;
   peer.commands.send(CommandLink::Request::rights,
                      {command_name(group, peer, "FAILOVER"), "CHECK-PERMISSION"}, step.out);
 }
@@ -44,7 +61,7 @@ void drop_stale_links(const Group& group, Peer& peer, Step& step) {
   const AwakeInstant now = step.now;
   const Periods& periods = step.self.periods;
   for (Link* link : {static_cast<Link*>(&peer.commands), &peer.messages})
-    if (!link->is_up() && !link->is_down() && now - link->since() > kConnectMax)
+    if (!link->is_up() && !link->is_down() && now - link->since() > Link::kConnectMax)
       link == &peer.messages ? peer.messages.drop(now, step.out)
                              : peer.commands.drop(now, step.out);
 
@@ -130,6 +147,7 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
   const bool has_order = &peer == &group.primary && group.failover.order.is_coordinated &&
                          group.failover.state == Failover::State::wait_promotion;
   if (has_order || (peer.info && peer.info->is_handing_over)) return;
+  probe_rights_if_due(group, peer, has_user(group, peer, step.self), step);
   // Before it is on disk: others must not send clients to a primary that was replaced, and an older
   // configuration, which a restart may bring back, has no effect.
   if (!peer.hello_sent_at || step.now - *peer.hello_sent_at >= periods.publish)
@@ -148,18 +166,6 @@ void note_role(const Group& group, Peer& peer, const Info& info, Step& step) {
   if (!peer.info || peer.info->primary != info.primary) peer.source_since = step.now;
   if (!peer.info || peer.info->is_link_up != info.is_link_up) peer.linked_since = step.now;
   if (info.refuses_copy && !(peer.info && peer.info->refuses_copy)) peer.refuses_since = step.now;
-}
-
-struct Login {
-  std::string user, password;
-};
-
-Login login_at(const Group& group, const Peer& peer, const Self& self) {
-  if (peer.is_data() && group.settings.auth_pass.empty())
-    return {self.server_user, self.server_password};
-  if (peer.is_data()) return {group.settings.auth_user, group.settings.auth_pass};
-  if (self.password.empty()) return {{}, self.own_password};
-  return {self.user, self.password};
 }
 
 // For a server that we have just met, we do not know whether this was logged before.
@@ -224,6 +230,7 @@ void look_again(Peer& peer, Step& step) { connect(peer.commands, peer, Duration{
 void watch(Group& group, Step& step) {
   judge_reach(group, step);
   group.for_each_peer([&](Peer& peer) {
+    report_link(group, peer, step);
     drop_stale_links(group, peer, step);
     const bool is_reached = peer.commands.is_up() && peer.identity == Peer::Identity::member;
     step.self.names.ask_if_due(peer.address.host, is_reached, step.now, step.out);
@@ -242,6 +249,7 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step) 
   };
   if (is_commands) {
     peer.commands.on_connected(event.local_host, step.now);
+    peer.health.on_connected();
   } else {
     peer.messages.on_connected(event.local_host, step.now);
   }
@@ -250,9 +258,7 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step) 
   const Login login = login_at(group, peer, step.self);
   if (!login.password.empty() && !login.user.empty()) send({"AUTH", login.user, login.password});
   if (!login.password.empty() && login.user.empty()) send({"AUTH", login.password});
-  send({"CLIENT", "SETNAME",
-        fmt::format("sentinel-{}-{}", step.self.run_id.substr(0, 8),
-                    is_commands ? "cmd" : "pubsub")});
+  send({"CLIENT", "SETNAME", step.self.client_name(event.link.kind)});
   if (is_commands) {
     peer.is_info_current = false;
     peer.info_asked_at.reset();
@@ -275,6 +281,7 @@ void on_closed(const Group& group, Peer& peer, const Closed& event, Step& step) 
     step.announce(Level::debug,
                   is_commands ? "-cmd-link-reconnection" : "-pubsub-link-reconnection", group, peer,
                   event.is_refused ? "#Connection refused" : "#Failed to establish connection");
+  peer.health.on_closed(event, peer.commands.is_up());
   if (event.is_orderly) peer.route.is_closed = true;
   if (!is_commands) return peer.messages.on_closed(step.now);
   if (peer.commands.is_up()) peer.commands.vanishing().lose_link(step.now);
@@ -288,9 +295,7 @@ void on_closed(const Group& group, Peer& peer, const Closed& event, Step& step) 
 
 void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& step) {
   const Bytes text = reply.text;
-  const bool is_alive =
-      text == "PONG" || text.starts_with("LOADING") || text.starts_with("MASTERDOWN");
-  peer.commands.on_ping_reply(is_alive, step.now);
+  peer.commands.on_ping_reply(is_sign_of_life(text), step.now);
   const bool was_behind = std::exchange(peer.is_behind, text.starts_with("STALE"));
   if (peer.is_behind && !was_behind && peer.is_data()) ask_info(group, peer, step);
   // The password has changed: the new one is used only by a new connection.
@@ -356,11 +361,6 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
 void ask_info(const Group& group, Peer& peer, Step& step) {
   peer.info_asked_at = step.now;
   peer.commands.send(CommandLink::Request::info, {command_name(group, peer, "INFO")}, step.out);
-}
-
-std::string command_name(const Group& group, const Peer& peer, const std::string& name) {
-  const auto found = group.settings.renamed_commands.find(name);
-  return peer.is_data() && found != group.settings.renamed_commands.end() ? found->second : name;
 }
 
 // One transaction: a server that executed only a part would forget its new role, or keep clients

@@ -27,8 +27,6 @@ void note_right(const Group& group, Peer& peer, const std::string& right, const 
 void on_info(Group& group, Peer& peer, Bytes text, Step& step);
 
 void ask_info(const Group& group, Peer& peer, Step& step);
-// The name of this command on a data server, after rename-command.
-std::string command_name(const Group& group, const Peer& peer, const std::string& name);
 // Makes `peer` a replica of `primary` (nullptr: a primary), rewrites its configuration file, and
 // disconnects its clients.
 void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step& step);

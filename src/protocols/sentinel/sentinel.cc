@@ -177,6 +177,7 @@ void Sentinel::handle(const Replied& event, Step& step) {
   Peer& peer = *group->find(event.link.peer);
   if (event.link.kind == LinkKind::messages) {
     peer.message_at = step.now;
+    peer.health.on_message(event.reply);
     const auto& items = event.reply.items;
     if (items.size() != 3 || items[0].text != "message" || items[1].text != kHelloChannel) return;
     const std::string& text = items[2].text;
@@ -189,10 +190,11 @@ void Sentinel::handle(const Replied& event, Step& step) {
                                      : parse_hello(text),
                 step);
   }
-  const auto request = peer.commands.take_request();
-  if (!request) return peer.commands.drop(step.now, step.out);
+  const auto sent = peer.commands.take_request();
+  if (!sent) return peer.commands.drop(step.now, step.out);
   peer.route.is_closed = false;
-  switch (*request) {
+  peer.health.on_reply(*sent, event.reply);
+  switch (sent->request) {
     case CommandLink::Request::ping:
       on_ping_reply(*group, peer, event.reply, step);
       break;

@@ -85,6 +85,8 @@ struct Closed {  // or could not be connected
   LinkId link;
   bool is_refused = false;  // the machine answers, but refuses the connection
   bool is_orderly = false;  // the other end has closed it, which a firewall's reset does not
+  bool is_invalid = false;  // we have closed it, because the input was no reply
+  std::string error = "connection lost";
 };
 // At each tick, for each link that is being opened or waits for a reply: what
 // Stream::unacknowledged_for() says.

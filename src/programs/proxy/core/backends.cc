@@ -58,8 +58,11 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
   backend->first_origin = first_origin;
   backend->unused_since = loop_.now();
   backend->router.flush_with(unflushed_);
-  backend->router.set_observer(
-      [this, &router = backend->router](const auto& event) { on_event(router, event); });
+  const bool is_of_pool =
+      !access.has_own_login() && access.is_shared() && access.database == first_access().database;
+  backend->router.set_observer([this, &router = backend->router, is_of_pool](const auto& event) {
+    on_event(router, event, is_of_pool);
+  });
   for (const Address& server : ejected_) backend->router.set_ejected(server, true);
   if (!access.pin.empty() && deployment.has_slots())
     backend->prefix = std::make_unique<KeyPrefix>(access.pin);
@@ -70,16 +73,30 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
   return backend;
 }
 
-void Backends::on_event(const client::Router& from, const client::ServerEvent& event) {
-  log_.note(pool_->name, event, counters.usage);
-  const bool is_ejected = event.kind == client::ServerEvent::Kind::ejected;
-  if (!is_ejected && event.kind != client::ServerEvent::Kind::put_back) return;
+void Backends::on_event(const client::Router& from, const client::ServerEvent& event,
+                        bool is_of_pool) {
+  using Kind = client::ServerEvent::Kind;
+  const bool is_ejected = event.kind == Kind::ejected;
+  if (log_.note(pool_->name, event, is_of_pool, loop_.now())) {
+    if (event.kind == Kind::lost) ++counters.usage.servers_lost;
+    if (is_ejected) ++counters.usage.servers_ejected;
+    if (event.kind == Kind::replaced) ++counters.usage.primaries_replaced;
+  }
+  if (!is_ejected && event.kind != Kind::put_back) return;
   std::erase(ejected_, event.server);
   if (is_ejected) ejected_.push_back(event.server);
   for (const auto& [access, backend] : backends_) {
     if (&backend->router != &from) backend->router.set_ejected(event.server, is_ejected);
     backend->channels.follow_ring_soon();
   }
+}
+
+std::string Backends::link_errors() {
+  std::vector<client::Router*> routers = {&find(first_access()).router};
+  // If only clients can log in, only their Routers know the members of a cluster.
+  for (const auto& [access, backend] : backends_)
+    if (access.has_own_login() && routers.size() == 1) routers.push_back(&backend->router);
+  return log_.review(pool_->name, routers, loop_.now());
 }
 
 // Only failed requests get a server ejected. A worker whose clients are all subscribers sends none,

@@ -23,8 +23,8 @@
 #include "client/router.h"
 #include "programs/proxy/core/channels.h"
 #include "programs/proxy/core/hot_values.h"
-#include "programs/proxy/core/server_log.h"
 #include "programs/proxy/core/statistics.h"
+#include "programs/proxy/links/server_log.h"
 #include "programs/proxy/pinning/key_prefix.h"
 #include "proxy_settings/settings.h"
 
@@ -86,6 +86,7 @@ class Backends {
   bool has_replaced() const { return !replaced_.empty(); }
   bool is_idle() const;
   void add_counters(PoolCounters& sum) const;
+  std::string link_errors();  // the lines of INFO
   Access first_access() const;
   // Returns the backend for `access`. It is kept until it has had no sessions for a while.
   Backend& find(const Access& access);
@@ -115,7 +116,7 @@ class Backends {
   }
 
   std::unique_ptr<Backend> make_backend(const Access& access);
-  void on_event(const client::Router& from, const client::ServerEvent& event);
+  void on_event(const client::Router& from, const client::ServerEvent& event, bool is_of_pool);
   void test_servers_of_channels(Backend& backend);
   void forget_refused();
   void keep_traffic_of(const Backend& backend);

@@ -32,8 +32,8 @@ void run_info(const Call& call) {
   for (const Bytes word : call.words().subspan(1)) wanted.insert(lower(word));
   if (wanted.empty() || wanted.contains("all") || wanted.contains("default") ||
       wanted.contains("everything"))
-    wanted = {"server",      "clients", "persistence", "stats",
-              "replication", "cluster", "servers",     "latency"};
+    wanted = {"server",  "clients", "persistence", "stats", "replication",
+              "cluster", "servers", "latency",     "links"};
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
       "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
@@ -42,6 +42,8 @@ void run_info(const Call& call) {
       (call.client.worker().loop().now() - common.started) / 1s,
       call.client.login().pool().pool().name, common.workers.size(),
       call.client.worker().is_draining());
+  const std::string links =
+      wanted.contains("links") ? call.client.login().pool().link_errors() : "";
   PendingReply& pending = call.client.replies().begin();
   struct Part {
     std::size_t clients = 0;
@@ -53,7 +55,8 @@ void run_info(const Call& call) {
       [pool](WorkerContext& worker) {
         return Part{worker.contents().count_clients(), traffic_of(worker, *pool)};
       },
-      [&pending, pool, server, wanted, protocol = call.protocol()](const std::vector<Part>& parts) {
+      [&pending, pool, server, links, wanted,
+       protocol = call.protocol()](const std::vector<Part>& parts) {
         std::size_t clients = 0;
         PoolCounters traffic = parts[0].traffic;
         for (const Part& part : parts) {
@@ -68,6 +71,7 @@ void run_info(const Call& call) {
             {"Cluster", "cluster_enabled:0\r\n"}};
         for (InfoSection& section : info_sections(*pool, traffic))
           sections.push_back(std::move(section));
+        if (!links.empty()) sections.push_back({"Links", links});
         std::string text;
         for (const auto& [name, content] : sections)
           if (wanted.contains(lower(name)))
