@@ -12,18 +12,14 @@
 namespace banyan::node {
 
 void Shutdown::begin(const ShutdownRequest& request, std::move_only_function<void()> failed) {
-  // After a handover, clients go on sending writes here until one is redirected. If the connection
-  // ended instead, they could not know whether that write has run.
-  static constexpr Duration kRedirectionTime = 300ms;
-  Task over = [this, request, failed = std::move(failed),
-               was_primary = !node_.replication().is_replica()]() mutable {
-    Task ending = [this, request, failed = std::move(failed)]() mutable {
-      start(request, std::move(failed));
-    };
-    if (!was_primary || !node_.replication().is_replica()) return ending();
-    node_.main_worker().loop().call_after(kRedirectionTime, std::move(ending));
+  Task ending = [this, request, failed = std::move(failed)]() mutable {
+    start(request, std::move(failed));
   };
-  if (request.now) return over();
+  if (request.now) return ending();
+  drain_.tick();
+  Task over = [this, by_signal = request.by_signal, ending = std::move(ending)]() mutable {
+    drain_.begin(by_signal ? 0 : 1, std::move(ending));
+  };
   if (node_.cluster_driver() != nullptr) return node_.cluster_driver()->leave(std::move(over));
   if (!request.hands_over || state_ != State::idle) return over();
   departure_.begin(std::move(over));
@@ -92,6 +88,7 @@ Duration Shutdown::left() const {
 
 void Shutdown::tick() {
   departure_.tick();
+  drain_.tick();
   if (!is_waiting()) return;
   if (!(replicas_lag() || file_lags()) || node_.main_worker().loop().now() >= deadline_) finish();
 }

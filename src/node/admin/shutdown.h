@@ -15,6 +15,7 @@
 #include "base/time.h"
 #include "config/settings.h"
 #include "node/admin/departure.h"
+#include "node/admin/drain.h"
 
 namespace banyan::node {
 
@@ -33,10 +34,10 @@ struct ShutdownRequest {
 
 class Shutdown {
  public:
-  explicit Shutdown(Node& node) : node_(node), departure_(node) {}
+  explicit Shutdown(Node& node) : node_(node), departure_(node), drain_(node) {}
 
   // A replica takes over first: in a cluster always, under Sentinels if the request says so.
-  // `failed` is called if the shutdown is cancelled.
+  // Then the clients are drained. `failed` is called if the shutdown is cancelled.
   void begin(const ShutdownRequest& request, std::move_only_function<void()> failed);
   // The second Ctrl-C: ends the node at once, even if data are lost. False if no signal has asked
   // for a shutdown before.
@@ -64,6 +65,7 @@ class Shutdown {
 
   Node& node_;
   Departure departure_;
+  Drain drain_;
   ShutdownRequest request_;
   std::vector<std::move_only_function<void()>> failed_;
   State state_ = State::idle;

@@ -66,6 +66,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
 
   // Membership
   Node& node() override { return node_; }
+  bool has_started() const { return core_ != nullptr; }  // until then, there is no core
   const cluster::Cluster& core() const override { return *core_; }
   cluster::Time now() const override;
   bool is_primary() const override;
