@@ -20,7 +20,7 @@ constexpr Bytes kSentinelSettings[] = {
     "sentinel-user",     "sentinel-pass",      kLogLevel};
 
 std::string sentinel_setting(Node& node, Bytes name) {
-  if (name == kLogLevel) {
+  if (config::find_setting(name) != nullptr) {
     const std::string pattern(name);
     return node.config().get(std::span(&pattern, 1)).front().second;
   }
@@ -39,6 +39,13 @@ Result<> get_sentinel_settings(Call& call) {
     for (const Bytes name : kSentinelSettings)
       if (glob_match(pattern, name, true) && std::ranges::find(names, name) == names.end())
         names.push_back(name);
+  // A Sentinel has no CONFIG GET, so it shows the settings that it shares with servers here, but
+  // only when it is asked for their exact names.
+  for (const Bytes name : call.words.subspan(3))
+    if (const config::Setting* const setting = config::find_setting(name);
+        setting != nullptr && !setting->has(config::Flag::sensitive) &&
+        std::ranges::find(names, setting->name) == names.end())
+      names.push_back(setting->name);
   call.reply.map(names.size());
   for (const Bytes name : names) {
     call.reply.bulk(name);
