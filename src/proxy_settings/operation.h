@@ -23,6 +23,8 @@ struct Operation {
   TlsOptions tls = {};
   std::string acl_file = {};  // empty if the servers check the users
 
+  std::string options_digest = {};  // see options/digest.h
+
   Duration drain = 0us;  // how long requests in progress may continue after SIGTERM
 
   // The threshold of the slow log, which is off without it.

@@ -30,7 +30,8 @@ struct CommandLine {
 
   std::optional<Schedule> schedule{};
   std::optional<std::int64_t> keep_ms{};
-  std::string keep_text{};  // as the user wrote it
+  std::string keep_text{};       // as the user wrote it
+  std::string options_digest{};  // if the options come from a file; see options/digest.h
   bool is_new_source = false;
   std::int64_t segment_seconds = 2;
   std::optional<Address> metrics{};

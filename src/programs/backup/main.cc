@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "net/kernel_env.h"
+#include "options/digest.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
 #include "options/render.h"
@@ -22,13 +23,16 @@ Result<CommandLine> read_command_line(const std::string& program,
   Result<std::vector<std::string>> words = arguments;
   Action action = restores ? Action::restore : action_named(arguments.empty() ? "" : arguments[0]);
   if (action != Action::none && !restores) words->erase(words->begin());
-  if (action == Action::none && !arguments.empty() && arguments[0].ends_with(".conf")) {
+  const bool has_file =
+      action == Action::none && !arguments.empty() && arguments[0].ends_with(".conf");
+  if (has_file) {
     os::KernelFiles files;
     words = options::with_options_file(files, arguments);
     action = Action::run;
   }
   Result<CommandLine> told = words ? parse_command_line(action, *words, os::unix_ms_now())
                                    : std::unexpected(words.error());
+  if (told && has_file) told->options_digest = options::digest_of(*words);
   if (told) return told;
   return fail(
       std::string(trim(options::refusal(program, told.error(), words.value_or(arguments)))));

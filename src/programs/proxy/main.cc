@@ -6,6 +6,7 @@
 #include "base/password_file.h"
 #include "client/url.h"
 #include "net/kernel_env.h"
+#include "options/digest.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
 #include "options/render.h"
@@ -38,6 +39,7 @@ int main(int argc, char** argv) {
   os::KernelFiles files;
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   auto words = options::with_options_file(files, arguments);
+  const std::string digest = options::digest_of(words.value_or(arguments));
   const Result<proxy::Operation> operation =
       words ? proxy::take_operation(*words) : std::unexpected(words.error());
   if (operation && proxy::are_for_nutcracker(*words))
@@ -58,6 +60,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   parsed->settings.operation = *operation;
+  parsed->settings.operation.options_digest = digest;
   proxy::Succession::Link predecessor = proxy::Succession::find_predecessor();
   net::KernelEnv env;
   proxy::Proxy proxy(env, parsed->settings);

@@ -3,14 +3,13 @@
 // Threads   None; a value.
 #pragma once
 
-#include <array>
-#include <bitset>
 #include <ctime>
 #include <optional>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "options/crontab.h"
 
 namespace banyan::backup {
 
@@ -25,13 +24,12 @@ class Schedule {
  private:
   std::optional<UnixMs> search(UnixMs after) const;
   bool has(std::size_t field, int value) const {
-    return allowed_.at(field)[static_cast<std::size_t>(value)];
+    return line_.allowed.at(field)[static_cast<std::size_t>(value)];
   }
   bool has_day(const std::tm& at) const;
   bool has_minute(std::time_t time, const std::tm& local) const;
 
-  std::array<std::bitset<60>, 5> allowed_{};  // minutes, hours, days, months and days of the week
-  bool takes_either_day_ = false;  // both fields of days are restricted, and one must match
+  options::Crontab line_;
 };
 
 }  // namespace banyan::backup
