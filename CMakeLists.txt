@@ -92,7 +92,7 @@ banyan_folder(changes client replication persist json resp base BATCHES ". sourc
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)
 banyan_folder(operations client resp base)
-banyan_folder(deploy operations catalog users client config resp base)
+banyan_folder(deploy operations catalog users client config options resp base)
 banyan_folder(deploy/yaml deploy base)
 target_link_libraries(banyan_yaml PUBLIC yaml-cpp)
 

@@ -61,6 +61,7 @@ spec:
               image: {description: The container image. The default is that of the operator., type: string}
               groupName: {description: The name by which clients ask the Sentinels. The default is NAME.NAMESPACE., type: string}
               paused: {description: The operator reports on a paused resource but changes nothing., type: boolean}
+              allowEviction: {description: "Carry out a change that makes servers evict keys, refuse writes or lose their data.", type: boolean}
               settings:
                 description: Settings of the servers by their names.
                 type: object

@@ -15,6 +15,22 @@ namespace {
 // breaking SHA-256.
 constexpr Bytes kMarkPrefix = "0000000000000000";
 
+// Returns the rules in one form for each meaning, without the passwords. The catalog lacks the
+// commands of Sentinels, so the rules for those stay as they are.
+Result<std::string> normal_form(const std::vector<std::string>& rules,
+                                const users::Grammar& grammar) {
+  std::vector<std::string> known;
+  std::string others;
+  for (const std::string& rule : rules)
+    if (rule.starts_with("+sentinel") || rule.starts_with("-sentinel"))
+      others += " " + rule;
+    else if (!rule.starts_with('#'))
+      known.push_back(rule);
+  users::Rights rights(grammar);
+  TRY_DO(rights.change(known, grammar));
+  return rights.describe() + others;
+}
+
 }  // namespace
 
 bool is_mark(Bytes hash) { return hash.starts_with(kMarkPrefix); }
@@ -70,6 +86,17 @@ std::string acl_file_of(const std::vector<Account>& accounts) {
   for (const Account& account : accounts)
     text += fmt::format("user {} {}\n", account.user.name, fmt::join(account.rules(), " "));
   return text;
+}
+
+bool has_rights_of(const Account& account, Bytes line, bool has_all_channels) {
+  const commands::Registry registry(users::catalog());
+  const users::Grammar grammar{.registry = registry, .all_channels = has_all_channels};
+  std::vector<std::string> listed;
+  for (int place = 0; !line.empty(); ++place)
+    if (const Bytes word = take_until(line, ' '); place >= 2) listed.emplace_back(word);
+  const Result<std::string> present = normal_form(listed, grammar);
+  const Result<std::string> wanted = normal_form(account.rules(), grammar);
+  return present && wanted && *present == *wanted;
 }
 
 HashesByUser read_hashes(Bytes lines) {

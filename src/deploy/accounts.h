@@ -3,8 +3,7 @@
 // Vocabulary   An *account* is a user with the hashes of all passwords that are accepted for it.
 //              Each account has one more hash, its *mark*, which is made from its rules and which
 //              no known password has. The mark distinguishes our accounts from users that a person
-//              has created, and shows whether a server has the present rules, however it prints
-//              them.
+//              has created, and changes with the described rules.
 // Threads      None; pure functions.
 #pragma once
 
@@ -36,6 +35,10 @@ Hashes hashes_of(const std::vector<std::string>& passwords);
 std::vector<Account> accounts_of(const Description& description, const HashesByUser& hashes,
                                  bool is_sentinel);
 std::string acl_file_of(const std::vector<Account>& accounts);
+
+// Whether this line of ACL LIST gives the user just the rights of the account, however it puts
+// them. `has_all_channels` is what the server's acl-pubsub-default gives a selector.
+bool has_rights_of(const Account& account, Bytes line, bool has_all_channels);
 
 // Reads the lines of ACL LIST or of an ACL file. The hashes include the marks.
 HashesByUser read_hashes(Bytes lines);

@@ -104,6 +104,21 @@ NextStep wait_for_shard(const View& view, int shard) {
   return std::nullopt;
 }
 
+// Gossip does not spread a server that the cluster has forgotten within the last minute, so one
+// that returns must be introduced to each of the others.
+NextStep meet_strangers(const View& view) {
+  const auto wanted = members_where(view, &Seen::is_wanted);
+  std::vector<Wire::Call> calls;
+  for (const Seen* member : wanted)
+    if (const auto stranger = std::ranges::find_if(
+            wanted, [&](const Seen* other) { return node_at(*member, other->self.id) == nullptr; });
+        stranger != wanted.end())
+      calls.push_back({member->reach,
+                       {{"CLUSTER", "MEET", (*stranger)->ip, std::to_string((*stranger)->port)}}});
+  if (calls.empty()) return std::nullopt;
+  return sending("Introducing the servers to each other.", std::move(calls));
+}
+
 // Each server must be connected to every other, and know its role and its slots.
 NextStep wait_for_agreement(const View& view) {
   const auto counting = members_where(
@@ -119,15 +134,10 @@ NextStep wait_for_agreement(const View& view) {
 
 // Each shard that has no slots gets its share of those that have no owner.
 NextStep assign_slots(const View& view, const Seen& teller) {
-  dashboard::SlotRanges owned, free;
+  dashboard::SlotRanges owned;
   for (const ClusterNode& node : teller.known)
     owned.insert(owned.end(), node.slots.begin(), node.slots.end());
-  int next = 0;
-  owned.emplace_back(kClusterSlots, kClusterSlots);
-  for (const auto& [first, last] : dashboard::join_slots(owned)) {
-    if (first > next) free.emplace_back(next, first - 1);
-    next = last + 1;
-  }
+  dashboard::SlotRanges free = slots_outside(dashboard::join_slots(owned));
   if (free.empty()) return std::nullopt;
   std::vector<const Seen*> takers;
   for (int shard = 0; shard < view.description.shards; ++shard)
@@ -158,6 +168,7 @@ NextStep join_cluster(const View& view) {
   for (int shard = 0; shard < view.description.shards; ++shard)
     if (NextStep step = form_shard(view, shard)) return step;
   if (NextStep step = wait_for_absent(view)) return step;
+  if (NextStep step = meet_strangers(view)) return step;
   for (int shard = 0; shard < view.description.shards; ++shard)
     if (NextStep step = wait_for_shard(view, shard)) return step;
   if (NextStep step = wait_for_agreement(view)) return step;

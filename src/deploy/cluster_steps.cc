@@ -1,7 +1,9 @@
-// The steps for a cluster whose members are settled. The dashboard's plans say which slots move,
-// and how a replica is promoted.
+// The steps for a cluster whose members are settled. The dashboard's plan says how a replica is
+// promoted.
 #include "base/amounts.h"
 #include "deploy/cluster_view.h"
+#include "deploy/losses.h"
+#include "deploy/slot_moves.h"
 #include "operations/plan.h"
 
 namespace banyan::deploy {
@@ -11,11 +13,6 @@ namespace {
 std::string surveyed_address(const View& view, const Seen& member) {
   const dashboard::ClusterNode* const node = node_at(*teller_of(view), member.self.id);
   return node == nullptr || node->address.empty() ? member.reach : node->address;
-}
-
-const Seen* surveyed_member(const View& view, const std::string& address) {
-  return first_where(
-      view, [&](const Seen& its) { return its.is_up() && surveyed_address(view, its) == address; });
 }
 
 dashboard::Survey survey_of(const View& view) {
@@ -49,38 +46,23 @@ NextStep wait_for_exports(const View& view) {
   return std::nullopt;
 }
 
-// A migration does not stop at the limit of its target, which would then evict keys or refuse
-// writes. The estimate assumes that the data are spread evenly over the slots of the source.
-NextStep check_room(const Seen& source, const Seen& target, int slots) {
-  const std::int64_t arriving =
-      source.facts.keys == 0
-          ? 0
-          : source.facts.memory / dashboard::count_slots(source.self.slots) * slots;
-  if (target.facts.memory_max == 0 || target.facts.keys == 0 ||
-      target.facts.memory + arriving <= target.facts.memory_max)
-    return std::nullopt;
-  return make_step(Step::Kind::blocked,
-                   "{} has no room for the slots of {}. Raise 'memory', or keep more shards.",
-                   target.name, source.name);
-}
-
+// No slot moves unless all the moves that are left have room.
 NextStep move_slots(const View& view) {
   if (has_even_slots(view)) return std::nullopt;
-  std::set<std::string> leaving;
-  for (const Seen& member : view.members)
-    if (member.leads() &&
-        (!is_in_wanted_shard(view, member) || (!member.is_wanted && !owns_slots(member))))
-      leaving.insert(surveyed_address(view, member));
-  const Result<dashboard::Plan> plan = dashboard::plan_balance(survey_of(view), leaving, true);
-  if (!plan)
-    return make_step(Step::Kind::wait, "Waiting to move slots: {}.", plan.error().describe());
-  const dashboard::SlotMove& move = plan->steps[0].moves[0];
-  const Seen &source = *surveyed_member(view, move.from), &target = *surveyed_member(view, move.to);
-  const int count = dashboard::count_slots(move.slots);
-  if (NextStep step = check_room(source, target, count)) return step;
-  return sending(
-      fmt::format("Moving {} from {} to {}.", counted(count, "slot"), source.name, target.name),
-      {{source.reach, {plan->steps[0].orders[0].words}}});
+  const std::vector<Move> moves = moves_of(view);
+  if (moves.empty()) return Step{Step::Kind::wait, "Waiting for each shard to have one primary."};
+  if (NextStep step = refuse_losses(view, losses_of_moves(view, false))) return step;
+  const auto& [source, target, slots] = moves.front();
+  client::Words words = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
+  for (const auto& [first, last] : slots)
+    words.insert(words.end(), {std::to_string(first), std::to_string(last)});
+  words.insert(words.end(), {"NODE", target->self.id});
+  Step step = sending(
+      fmt::format("Moving {} from {} to {}.", counted(dashboard::count_slots(slots), "slot"),
+                  source->name, target->name),
+      {{source->reach, {std::move(words)}}});
+  step.squeezed = target;
+  return step;
 }
 
 // All members are up here, so a node with another id is a ghost as soon as its link is down.

@@ -45,6 +45,18 @@ inline bool is_in_wanted_shard(const View& view, const Seen& member) {
   return member.shard >= 0 && member.shard < view.description.shards;
 }
 
+// `slots` must be sorted.
+inline dashboard::SlotRanges slots_outside(const dashboard::SlotRanges& slots) {
+  dashboard::SlotRanges outside;
+  int next = 0;
+  for (const auto& [first, last] : slots) {
+    if (first > next) outside.emplace_back(next, first - 1);
+    next = last + 1;
+  }
+  if (next < kClusterSlots) outside.emplace_back(next, kClusterSlots - 1);
+  return outside;
+}
+
 // Whether the wanted shards have all slots, and each has its share.
 inline bool has_even_slots(const View& view) {
   const int share = kClusterSlots / view.description.shards;

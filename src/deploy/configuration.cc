@@ -3,19 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
-#include "base/take_until.h"
-#include "base/text_file.h"
 #include "config/words.h"
 #include "deploy/settings.h"
 #include "operations/answers.h"
-#include "users/secrets.h"
 
 namespace banyan::deploy {
 namespace {
-
-constexpr Bytes kMadeFrom = "# Made from the described file with the digest ";
 
 void add_line(std::string& text, Bytes name, Bytes value) {
   if (!value.empty()) text += fmt::format("{} {}\n", name, config::quote_if_needed(value));
@@ -57,22 +50,6 @@ void add_server(std::string& text, const Description& description,
   }
   for (const Setting& setting : description.settings) text += line_of(setting);
   add_line(text, "described-settings", names_of(description.settings));
-}
-
-bool is_state_line(Bytes line) {
-  const std::string name = lower(take_until(line, ' '));
-  if (name != "sentinel") return name == "replicaof" || name == "slaveof" || name == "repl-voters";
-  constexpr Bytes kDescribed[] = {"announce-ip",   "announce-hostnames", "resolve-hostnames",
-                                  "sentinel-user", "sentinel-pass",      "sentinel-pass-file"};
-  return std::ranges::count(kDescribed, lower(take_until(line, ' '))) == 0;
-}
-
-std::string lines_of(Bytes text, bool are_state) {
-  std::string lines;
-  while (!text.empty())
-    if (const Bytes line = trim(take_until(text, '\n')); is_state_line(line) == are_state)
-      lines.append(line).append("\n");
-  return lines;
 }
 
 std::string percent_encoded(Bytes path) {
@@ -117,19 +94,6 @@ std::string described_file(const Description& description, const std::vector<Mem
   return text;
 }
 
-Result<> prepare_own_file(Files& files, const std::string& described_path,
-                          const std::string& own_path) {
-  TRY(const std::string described, read_text_file(files, described_path));
-  const std::string stamp = fmt::format("{}{}\n", kMadeFrom, users::sha256_hex(described));
-  if (!files.exists(own_path)) return write_whole_file(files, own_path, stamp + described);
-  TRY(const std::string own, read_text_file(files, own_path));
-  if (own.contains(stamp)) return {};
-  if (!own.contains(kMadeFrom))
-    return fail(own_path + " was not generated from a description, so it is not replaced");
-  return write_whole_file(files, own_path,
-                          stamp + lines_of(described, false) + lines_of(own, true));
-}
-
 std::string url_of(const Description& description, const std::vector<std::string>& seeds,
                    const std::string& password_file, bool passes_logins_on) {
   const std::string file = percent_encoded(password_file);
@@ -148,14 +112,13 @@ std::string url_of(const Description& description, const std::vector<std::string
 
 Options proxy_options(const Description& description, const std::string& host,
                       const std::string& url) {
-  constexpr int kPlainAbove = 10'000;
   Options options;
   for (const int port : {description.proxy_port, description.proxy_port + 1}) {
     const std::string address =
         dashboard::address_text(is_ip_address(host) ? host : "0.0.0.0", std::to_string(port));
     // A listener with TLS needs a plain address too, which only its own machine can reach.
-    const std::string local =
-        fmt::format("{}:{}", host.starts_with("127.") ? host : "127.0.0.1", port + kPlainAbove);
+    const std::string local = fmt::format("{}:{}", host.starts_with("127.") ? host : "127.0.0.1",
+                                          port + kPlainProxyPortAbove);
     options.push_back({"listen", description.tls ? local : address, url});
     if (description.tls) options.push_back({"tls-listen", address});
   }

@@ -3,7 +3,7 @@
 // Vocabulary   The *described file* of a member is what these functions return. The member's *own
 //              file* is the one that it starts with and rewrites. It is made from the described
 //              file, and also holds the member's *state*: which primary it follows, the voters, and
-//              all that a Sentinel has learned.
+//              all that a Sentinel has learned. It keeps the settings that were made by hand.
 // Invariants   No result contains a password, or names a primary. A member without state serves no
 //              client until it has been joined to the others.
 // Threads      None.
@@ -14,19 +14,14 @@
 
 namespace banyan::deploy {
 
-// Where a program finds its files.
-struct Paths {
-  std::string directory = {}, log_file = {};  // without a log file, it logs to standard output
-  std::string acl_file = {}, password_file = {};
-};
-
 // The first line of each file that belongs to this deployment.
 std::string heading_of(const Description& description);
 std::string described_file(const Description& description, const std::vector<Member>& members,
                            const Member& member, const Paths& paths);
 
 // To be called before a member starts. It changes nothing if the own file was made from this
-// described file already, and refuses to replace a file that a person has written.
+// described file already, and refuses to replace a file that a person has written. It never makes
+// the memory limit tighter, so a restart evicts no keys.
 Result<> prepare_own_file(Files& files, const std::string& described_path,
                           const std::string& own_path);
 

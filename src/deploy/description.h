@@ -5,6 +5,7 @@
 // Threads      None; values.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,6 +20,8 @@ enum class Platform : std::uint8_t { machines, kubernetes };
 // The user with which the programs of a deployment log in to each other.
 inline constexpr Bytes kInternalUser = "banyan";
 inline constexpr int kSentinels = 3;
+// A proxy with TLS also has a plain port, which is this much higher.
+inline constexpr int kPlainProxyPortAbove = 10'000;
 
 struct Machine {
   std::string host, zone = {};
@@ -33,6 +36,8 @@ struct Setting {
   std::string name, value;     // as CONFIG GET gives them
   bool is_start_only = false;  // CONFIG SET cannot change it
 };
+
+using SettingValues = std::map<std::string, std::string, std::less<>>;  // by name
 
 struct Tls {
   std::string certificate_file = {}, key_file = {}, ca_file = {};
@@ -71,9 +76,12 @@ struct Description {
   std::optional<Tls> tls = {};
   std::optional<Backup> backup = {};
   int port = 7000, sentinel_port = 26379, proxy_port = 6390, metrics_port = 0;
+  bool allows_eviction = false;  // the user consents to the losses of losses.h
 
   // On plain machines.
   std::vector<Machine> machines = {};
+  // For each shard that has been set up, the places of its machines in that list.
+  std::vector<std::vector<std::size_t>> placement = {};
 
   // On Kubernetes.
   std::string image = {}, storage_size = "1Gi", storage_class = {}, password_secret = {};
@@ -81,6 +89,7 @@ struct Description {
   std::optional<Restore> restore = {};
   std::optional<Follow> follow = {};
   bool is_paused = false;
+  std::int64_t container_bytes = 0;  // the memory limit of a server's pod, if it has one
 };
 
 }  // namespace banyan::deploy

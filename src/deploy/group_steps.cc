@@ -81,10 +81,13 @@ Step name_first_primary(const View& view) {
 }
 
 // The Sentinels correct the role of every server that they know, so only the others get an order.
+// A primary that refuses writes may be waiting for a replica, but it may also have been replaced,
+// so it gets only servers that have nothing to lose.
 NextStep attach_replicas(const View& view, const Seen& primary) {
   for (const Seen& member : view.members) {
     if (!member.is_wanted || !member.is_up() || member.is_sentinel || member.facts.is_loading ||
-        has_joined_group(view, member) || member.facts.primary == primary.address())
+        has_joined_group(view, member) || member.facts.primary == primary.address() ||
+        (!primary.serves_writes() && member.facts.keys > 0))
       continue;
     if (member.leads() && member.facts.keys > 0)
       return make_step(Step::Kind::blocked,
@@ -113,6 +116,21 @@ NextStep wait_for_sentinel(const View& view, const Seen& sentinel, const Seen& p
   return std::nullopt;
 }
 
+// A reset Sentinel knows no others for a moment. The group is not settled until a wanted one has
+// found them, so the next one is not reset before that. Leavers forget too, because the primary
+// needs a majority of the highest number of Sentinels that any of them reports.
+NextStep forget_group_ghosts(const View& view) {
+  for (const Seen* sentinel : members_where(view, is_watching))
+    for (const std::size_t reply : {kOfReplicas, kOfSentinels})
+      for (const Watched& each : sentinel->watched(reply))
+        if ((sentinel->is_wanted || reply == kOfSentinels) &&
+            member_by_address(view, each.address) == nullptr &&
+            (each.is_down || each.flags.contains("disconnected")))
+          return sending(fmt::format("Making {} forget {}.", sentinel->name, each.address),
+                         {{sentinel->reach, {{"SENTINEL", "RESET", view.description.group_name}}}});
+  return std::nullopt;
+}
+
 NextStep wait_for_group(const View& view, const Seen& primary) {
   if (NextStep step = wait_for_absent(view)) return step;
   for (const Seen& member : view.members) {
@@ -130,7 +148,9 @@ NextStep wait_for_group(const View& view, const Seen& primary) {
                             ? wait_for_sentinel(view, member, primary)
                             : NextStep())
       return step;
-  return wait_for_writes(primary);
+  // Ghosts among the Sentinels may be why the primary has no lease.
+  const NextStep waiting = wait_for_writes(primary);
+  return waiting ? forget_group_ghosts(view).value_or(*waiting) : waiting;
 }
 
 NextStep join_group(const View& view) {
@@ -151,8 +171,7 @@ NextStep join_group(const View& view) {
                                      });
       idle != nullptr && (are_all_here || primary->serves_writes()))
     return watching_of(view, *idle, *primary);
-  if (NextStep step = primary->serves_writes() ? attach_replicas(view, *primary) : NextStep())
-    return step;
+  if (NextStep step = attach_replicas(view, *primary)) return step;
   return wait_for_group(view, *primary);
 }
 
@@ -210,16 +229,16 @@ NextStep change_voters(const View& view, const Seen& primary) {
   return std::nullopt;
 }
 
-// A reset Sentinel knows no others for a moment. The group is not settled until it has found them,
-// so the next one is not reset before that.
-NextStep forget_group_ghosts(const View& view) {
+// Leases and elections need a majority of all the Sentinels that any of them knows of.
+NextStep wait_for_majority(const View& view, const Seen& leaver) {
+  const auto others =
+      members_where(view, [&](const Seen& its) { return is_watching(its) && &its != &leaver; });
   for (const Seen* sentinel : members_where(view, is_watching))
-    for (const std::size_t reply : {kOfReplicas, kOfSentinels})
-      for (const Watched& each : sentinel->watched(reply))
-        if (sentinel->is_wanted && member_by_address(view, each.address) == nullptr &&
-            (each.is_down || each.flags.contains("disconnected")))
-          return sending(fmt::format("Making {} forget {}.", sentinel->name, each.address),
-                         {{sentinel->reach, {{"SENTINEL", "RESET", view.description.group_name}}}});
+    if (others.size() <= (sentinel->watched(kOfSentinels).size() + 1) / 2)
+      return make_step(Step::Kind::wait,
+                       "Waiting to remove {} until {} counts fewer Sentinels, because the others "
+                       "would be no majority.",
+                       leaver.name, sentinel->name);
   return std::nullopt;
 }
 
@@ -231,6 +250,9 @@ NextStep reshape_group(const View& view) {
   if (leavers.empty()) return std::nullopt;
   // The last one goes first, because a StatefulSet can only shrink from its end.
   if (leavers.back() == &primary) return hand_over_group(view, primary);
+  if (NextStep step =
+          is_watching(*leavers.back()) ? wait_for_majority(view, *leavers.back()) : NextStep())
+    return step;
   return removal_of(*leavers.back());
 }
 

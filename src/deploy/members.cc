@@ -9,11 +9,15 @@
 namespace banyan::deploy {
 namespace {
 
-// `loads` counts the servers of each machine. A machine without a zone is a zone of its own.
-std::vector<Machine> choose_machines(std::vector<Machine> free, int count,
-                                     std::map<std::string, int>& loads) {
+using Loads = std::map<std::string, int>;  // the servers of each machine
+
+// Adds machines to `chosen` until it has `count`. A machine without a zone is a zone of its own.
+std::vector<Machine> choose_machines(std::vector<Machine> free, int count, Loads& loads,
+                                     std::vector<Machine> chosen = {}) {
   CHECK(count <= std::ssize(free));
-  std::vector<Machine> chosen;
+  std::erase_if(free, [&](const Machine& machine) {
+    return std::ranges::count(chosen, machine.host, &Machine::host) > 0;
+  });
   const auto cost = [&](const Machine& machine) {
     return std::pair(
         machine.zone.empty() ? 0 : std::ranges::count(chosen, machine.zone, &Machine::zone),
@@ -26,6 +30,21 @@ std::vector<Machine> choose_machines(std::vector<Machine> free, int count,
     free.erase(best);
   }
   return chosen;
+}
+
+// Returns for each wanted shard the machines that it has and keeps.
+std::vector<std::vector<Machine>> kept_machines(const Description& description, Loads& loads) {
+  std::vector<std::vector<Machine>> kept(static_cast<std::size_t>(description.shards));
+  for (std::size_t shard = 0; shard < std::min(kept.size(), description.placement.size());
+       ++shard) {
+    for (const std::size_t place : description.placement[shard])
+      kept[shard].push_back(description.machines.at(place));
+    if (std::ssize(kept[shard]) > description.copies)
+      kept[shard] = choose_machines(kept[shard], description.copies, loads);
+    else
+      for (const Machine& machine : kept[shard]) ++loads[machine.host];
+  }
+  return kept;
 }
 
 }  // namespace
@@ -45,7 +64,7 @@ Member member_at(const Description& description, const std::string& host, int po
 }
 
 std::vector<Machine> spread_over(const std::vector<Machine>& machines, int count) {
-  std::map<std::string, int> loads;
+  Loads loads;
   return choose_machines(machines, count, loads);
 }
 
@@ -56,10 +75,10 @@ std::vector<Member> place_members(const Description& description) {
       members.emplace_back(member_at(description, machine.host, port, is_sentinel)).zone =
           machine.zone;
   };
-  std::map<std::string, int> loads;
-  for (int shard = 0; shard < description.shards; ++shard)
-    add(choose_machines(description.machines, description.copies, loads), description.port + shard,
-        false);
+  Loads loads;
+  for (int shard = 0; const std::vector<Machine>& kept : kept_machines(description, loads))
+    add(choose_machines(description.machines, description.copies, loads, kept),
+        description.port + shard++, false);
   if (!description.is_cluster)
     add(spread_over(description.machines, kSentinels), description.sentinel_port, true);
   return members;

@@ -9,6 +9,12 @@
 
 namespace banyan::deploy {
 
+// Where a program finds its files.
+struct Paths {
+  std::string directory = {}, log_file = {};  // without a log file, it logs to standard output
+  std::string acl_file = {}, password_file = {};
+};
+
 struct Member {
   std::string name = {};  // for people: "10.0.0.1:7000", or the name of its pod
   std::string host = {};  // the name that other members use for it, also after a restart
@@ -22,12 +28,14 @@ struct Member {
   std::string reach = {};    // the address to connect to; empty if it has none now
   bool is_outdated = false;  // it has to be restarted
   std::string trouble = {};  // why its process does not run, if that is known
+  Paths paths = {};          // if they are to be compared with those that it uses
 
   std::string address() const;  // host and port
 };
 
 // Returns the servers by shard, and then the Sentinels. The copies of a shard are on different
-// machines, and in different zones as far as there are any. Adding a shard moves no other.
+// machines, and in different zones as far as there are any. Adding a shard moves no other, and
+// other `copies` only add or only remove servers of the description's `placement`.
 std::vector<Member> place_members(const Description& description);
 Member member_at(const Description& description, const std::string& host, int port,
                  bool is_sentinel);

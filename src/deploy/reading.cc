@@ -9,6 +9,7 @@
 #include "client/url.h"
 #include "deploy/accounts.h"
 #include "deploy/settings.h"
+#include "options/crontab.h"
 
 namespace banyan::deploy {
 namespace {
@@ -154,6 +155,8 @@ void read_ports(const Keys& keys, Description& out) {
                           {"port", out.port + kBusAbove, out.is_cluster ? out.shards : 0},
                           {"sentinelPort", out.sentinel_port, out.is_cluster ? 0 : 1},
                           {"proxyPort", out.proxy_port, out.proxies > 0 ? 2 : 0},
+                          {"proxyPort", out.proxy_port + kPlainProxyPortAbove,
+                           out.proxies > 0 && keys.find("tls") != nullptr ? 2 : 0},
                           {"metricsPort", out.metrics_port, out.metrics_port > 0 ? out.shards : 0}};
   for (const Range& one : ranges)
     for (const Range& other : ranges)
@@ -199,6 +202,12 @@ Store read_store(const Keys& keys, Bytes place_key, Platform platform) {
   read_name(keys, "keySecret", store.key_secret);
   read_name(keys, "claim", store.claim);
   const bool is_s3 = store.place.starts_with("s3://");
+  if (is_s3 && (store.place == "s3://" || store.place.starts_with("s3:///")))
+    keys.refuse(place_key, "the name of a bucket must follow s3://.");
+  if (!store.endpoint.empty() &&
+      (!(store.endpoint.starts_with("https://") || store.endpoint.starts_with("http://")) ||
+       store.endpoint.find_first_of("@?#") != std::string::npos))
+    keys.refuse("endpoint", "https://host[:port][/path] is expected, or the same with http.");
   if (platform == Platform::machines && !is_s3 && !store.place.starts_with('/'))
     keys.refuse(place_key, "s3://bucket/prefix or the absolute path of a folder is required.");
   if (platform == Platform::kubernetes && (store.place.empty() || is_s3 != store.claim.empty()))
@@ -212,8 +221,8 @@ void read_backup(const Keys& keys, Platform platform, Description& out) {
   if (!section) return;
   Backup& backup = out.backup.emplace(Backup{.store = read_store(*section, "to", platform)});
   section->text("schedule", backup.schedule);
-  if (std::ranges::count(backup.schedule, ' ') != 4)
-    section->refuse("schedule", "the five fields of a crontab are expected, as in \"0 3 * * *\".");
+  if (const auto parsed = options::parse_crontab(backup.schedule); !parsed)
+    section->refuse("schedule", parsed.error().describe() + ".");
   (void)read_period(*section, "keep", backup.keep);
 }
 
@@ -245,6 +254,7 @@ void read_for_kubernetes(const Keys& keys, Description& out) {
   out.metrics_port = 9121;
   keys.text("image", out.image);
   out.is_paused = keys.choice("paused", {"false", "true"}) == 1;
+  out.allows_eviction = keys.choice("allowEviction", {"false", "true"}) == 1;
   if (const auto storage = keys.section("storage", {"size", "className"})) {
     storage->text("size", out.storage_size);
     storage->text("className", out.storage_class);
@@ -266,8 +276,8 @@ Result<Description> read_description(const Tree& tree, Platform platform) {
     known.insert(known.end(),
                  {"name", "machines", "port", "sentinelPort", "proxyPort", "metricsPort"});
   else
-    known.insert(known.end(),
-                 {"image", "storage", "resources", "pods", "passwords", "start", "paused"});
+    known.insert(known.end(), {"image", "storage", "resources", "pods", "passwords", "start",
+                               "paused", "allowEviction"});
   std::optional<Error> error;
   const Keys keys(tree, known, error);
   Description out;

@@ -6,6 +6,8 @@
 #include <map>
 
 #include "base/glob.h"
+#include "base/number.h"
+#include "base/take_until.h"
 #include "config/setting.h"
 #include "config/words.h"
 
@@ -115,6 +117,10 @@ std::vector<Setting> read_settings(const Keys& keys, const Description& descript
       keys.refuse(*entry, path, why);
     } else if (const Result<Setting> made = make_setting(*setting, entry->text); !made) {
       keys.refuse(*entry, path, made.error().text());
+    } else if (made->name == "min-replicas-to-write" &&
+               parse_int(made->value) >= description.copies) {
+      keys.refuse(*entry, path,
+                  "a primary would never take writes, because 'copies' includes the primary.");
     } else if (!chosen.emplace(made->name, *made).second) {
       keys.refuse(*entry, path, "this setting is given twice, under two of its names.");
     }
@@ -131,6 +137,54 @@ std::optional<Setting> default_of(Bytes name) {
   const config::Setting* const setting = config::find_setting(name);
   if (setting == nullptr) return std::nullopt;
   return setting_in(*setting, config::Settings());
+}
+
+std::vector<Setting> settings_in(Bytes file) {
+  config::Settings values;
+  std::vector<Setting> settings;
+  while (!file.empty()) {
+    const auto words = config::split_words(take_until(file, '\n'));
+    if (!words || words->size() < 2) continue;
+    const config::Setting* const setting = config::find_setting(words->front());
+    if (setting != nullptr &&
+        config::assign(*setting, values, config::Words(*words).subspan(1), nullptr))
+      settings.push_back(setting_in(*setting, values));
+  }
+  return settings;
+}
+
+SettingValues values_of(const std::vector<Setting>& settings) {
+  SettingValues values;
+  for (const Setting& setting : settings) values[setting.name] = setting.value;
+  return values;
+}
+
+Bytes value_in(const SettingValues& values, Bytes name) {
+  const auto found = values.find(name);
+  return found == values.end() ? Bytes() : Bytes(found->second);
+}
+
+std::vector<std::string> settings_question(const Description& description, bool is_sentinel) {
+  // What the described files have beside the description's settings, and what decides on losses.
+  constexpr Bytes kOfAll =
+      "bind bind-source-addr port metrics-port logfile aclfile masterauth-file tls-port "
+      "tls-cert-file tls-key-file tls-ca-cert-file tls-auth-clients tls-replication ";
+  constexpr Bytes kOfSentinels =
+      "tls-auto-reload-interval resolve-hostnames announce-hostnames announce-ip sentinel-user "
+      "sentinel-pass";
+  constexpr Bytes kOfServers =
+      "masteruser masterauth tls-cluster availability-zone repl-ack-mode replica-announce-ip "
+      "cluster-enabled cluster-allow-replica-migration cluster-announce-ip "
+      "cluster-announce-hostname described-settings acl-pubsub-default appendonly save maxmemory "
+      "maxmemory-auto maxmemory-policy repl-backlog-size";
+  std::vector<std::string> words = {"CONFIG", "GET"};
+  for (Bytes names : {kOfAll, is_sentinel ? kOfSentinels : kOfServers})
+    while (!names.empty()) words.emplace_back(take_until(names, ' '));
+  if (is_sentinel)
+    words.insert(words.begin(), "SENTINEL");
+  else
+    for (const Setting& setting : description.settings) words.push_back(setting.name);
+  return words;
 }
 
 std::string line_of(const Setting& setting) {

@@ -25,8 +25,12 @@ NextStep wait_for_copy(const Seen& replica, const Seen& primary) {
   return std::nullopt;
 }
 
+bool has_failed_disk(const Seen& member) {
+  return member.leads() && member.facts.writes_refusal.starts_with("MISCONF");
+}
+
 NextStep wait_for_writes(const Seen& primary) {
-  if (primary.serves_writes()) return std::nullopt;
+  if (primary.serves_writes() || has_failed_disk(primary)) return std::nullopt;
   return make_step(Step::Kind::wait, "Waiting for {} to take writes: {}", primary.name,
                    primary.facts.writes_refusal);
 }

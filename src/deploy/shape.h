@@ -56,6 +56,8 @@ Step removal_of(const Seen& member);
 NextStep wait_for_absent(const View& view);
 // Returns nothing if the replica has the data of the primary, and follows it closely.
 NextStep wait_for_copy(const Seen& replica, const Seen& primary);
+// A primary whose disk has failed is not waited for, because its remedy is to be replaced.
 NextStep wait_for_writes(const Seen& primary);
+bool has_failed_disk(const Seen& member);
 
 }  // namespace banyan::deploy

@@ -13,6 +13,7 @@ struct Step {
   std::string text = {};               // a sentence; it never contains a password
   std::vector<Wire::Call> calls = {};  // to send
   const Seen* member = nullptr;        // in the view; the platform restarts or removes it
+  const Seen* squeezed = nullptr;      // the server that the calls leave less free memory
 };
 
 }  // namespace banyan::deploy

@@ -5,6 +5,9 @@
 #include <algorithm>
 
 #include "deploy/cluster_view.h"
+#include "deploy/differences.h"
+#include "deploy/losses.h"
+#include "deploy/memory_limit.h"
 #include "deploy/settings.h"
 
 namespace banyan::deploy {
@@ -17,40 +20,6 @@ Mode mode_of(const View& view) {
 // On plain machines, a member keeps a change only if it writes it to its files. The files of a pod
 // are made anew from the description.
 bool keeps_files(const View& view) { return !view.description.machines.empty(); }
-
-// Users that a person has created stay, because they have no mark.
-std::vector<client::Words> user_changes(const View& view, const Seen& member) {
-  std::vector<client::Words> commands;
-  HashesByUser others = member.hashes;
-  for (const Account& account : accounts_of(view.description, view.hashes, member.is_sentinel)) {
-    const auto present = others.extract(account.user.name);
-    if (!present.empty() && present.mapped() == account.with_mark()) continue;
-    client::Words words = account.rules();
-    words.insert(words.begin(), {"ACL", "SETUSER", account.user.name, "reset"});
-    commands.push_back(std::move(words));
-  }
-  for (const auto& [name, hashes] : others)
-    if (std::ranges::any_of(hashes, is_mark)) commands.push_back({"ACL", "DELUSER", name});
-  return commands;
-}
-
-// The settings that differ, and the defaults of those that the description no longer has.
-std::vector<Setting> setting_changes(const View& view, const Seen& member) {
-  if (member.is_sentinel || !member.is_up()) return {};
-  const std::vector<Setting>& wanted = view.description.settings;
-  const auto value_of = [&](Bytes name) {
-    const auto found = member.settings.find(name);
-    return found == member.settings.end() ? Bytes() : Bytes(found->second);
-  };
-  std::vector<Setting> changes;
-  for (const Setting& setting : wanted)
-    if (value_of(setting.name) != setting.value) changes.push_back(setting);
-  for (const std::string& name : words_in(value_of("described-settings")))
-    if (const auto reset = default_of(name);
-        reset && std::ranges::count(wanted, name, &Setting::name) == 0)
-      changes.push_back(*reset);
-  return changes;
-}
 
 NextStep change_users(const View& view) {
   std::vector<Wire::Call> calls;
@@ -69,28 +38,39 @@ NextStep change_users(const View& view) {
 NextStep change_settings_of(const View& view, const Seen& member) {
   client::Words words = {"CONFIG", "SET"};
   std::vector<std::string> names;
+  const Bytes present = value_in(member.settings, "described-settings");
   std::vector<Setting> listed = view.description.settings;
   for (const Setting& change : setting_changes(view, member)) {
-    if (change.is_start_only && std::ranges::count(listed, change.name, &Setting::name) == 0)
+    if (!change.is_start_only) {
+      words.insert(words.end(), {change.name, change.value});
+      names.push_back(change.name);
+    } else if (std::ranges::count(listed, change.name, &Setting::name) == 0 &&
+               std::ranges::count(words_in(present), change.name) > 0) {
       listed.push_back(change);  // it stays in the list until a restart has reset it
-    if (change.is_start_only) continue;
-    words.insert(words.end(), {change.name, change.value});
-    names.push_back(change.name);
+    }
   }
   const std::string list = names_of(listed);
-  const auto present = member.settings.find("described-settings");
-  if (names.empty() && (present == member.settings.end() || present->second == list))
+  if (names.empty() && (!member.settings.contains("described-settings") || present == list))
     return std::nullopt;
-  words.insert(words.end(), {"described-settings", list});
+  if (member.is_sentinel)
+    words.insert(words.begin(), "SENTINEL");
+  else
+    words.insert(words.end(), {"described-settings", list});
   Wire::Call call{member.reach, {std::move(words)}};
-  if (keeps_files(view)) call.commands.push_back({"CONFIG", "REWRITE"});
+  // A pod, too, starts with the memory limit that it has saved, if that is not the tighter one.
+  if (!member.is_sentinel && (keeps_files(view) || std::ranges::any_of(names, is_limit_setting)))
+    call.commands.push_back({"CONFIG", "REWRITE"});
   if (names.empty()) names.emplace_back("described-settings");
-  return sending(fmt::format("Setting {} on {}.", fmt::join(names, ", "), member.name), {call});
+  Step step =
+      sending(fmt::format("Setting {} on {}.", fmt::join(names, ", "), member.name), {call});
+  if (gets_tighter_limit(view, member)) step.squeezed = &member;
+  return step;
 }
 
 // Replicas come first, so that a value that a server refuses never reaches a primary. An outdated
 // member gets its settings when it restarts, and may not know all of them before.
 NextStep change_settings(const View& view) {
+  if (NextStep step = refuse_losses(view, losses_of_settings(view))) return step;
   for (const bool are_replicas : {true, false})
     for (const Seen& member : view.members)
       if (member.is_up() && member.is_wanted && !member.is_outdated && !member.facts.is_loading &&
@@ -114,6 +94,32 @@ NextStep restart_next(const View& view) {
   if (NextStep step = next.leads() ? mode_of(view).hand_over(view, next) : std::nullopt)
     return step;
   return restart_of(next);
+}
+
+// A replica that cannot connect to its running primary serves nobody, and a restart may be what it
+// needs, as when it logs in with a wrong password.
+NextStep restart_stranded(const View& view) {
+  constexpr std::int64_t kStrandedS = 10;
+  if (wait_for_absent(view)) return std::nullopt;
+  for (const Seen* replica : members_where(view, &Seen::is_outdated)) {
+    const dashboard::Facts& facts = replica->facts;
+    const std::int64_t down_s = replica->figure("master_link_down_since_seconds");
+    if (facts.is_replica && !facts.is_linked && !facts.is_loading && facts.copy_error.empty() &&
+        replica->figure("master_sync_in_progress") == 0 &&
+        (down_s < 0 ? facts.uptime_s : down_s) >= kStrandedS &&
+        first_where(view, [&](const Seen& its) {
+          return its.shard == replica->shard && its.leads() && its.facts.reads_refusal.empty();
+        }))
+      return restart_of(*replica);
+  }
+  return std::nullopt;
+}
+
+NextStep wait_for_disks(const View& view) {
+  const Seen* const failed = first_where(view, has_failed_disk);
+  if (failed == nullptr) return std::nullopt;
+  return make_step(Step::Kind::wait, "Waiting for {} to take writes: {}", failed->name,
+                   failed->facts.writes_refusal);
 }
 
 NextStep check_durability(const View& view) {
@@ -146,10 +152,18 @@ Step next_step(const View& view) {
   // Users and settings do not wait for a member that is down.
   for (const auto change : {change_users, change_settings})
     if (NextStep step = change(view)) return *step;
-  if (joining) return *joining;
-  for (const auto change : {mode.reshape, restart_next, mode.finish})
+  if (joining) return restart_stranded(view).value_or(*joining);
+  // The restarts may bring the memory that a move of slots lacks.
+  if (NextStep step = mode.reshape(view))
+    return step->kind == Step::Kind::blocked ? restart_next(view).value_or(*step) : *step;
+  for (const auto change : {restart_next, mode.finish, wait_for_disks})
     if (NextStep step = change(view)) return *step;
   return {.text = "The servers are as described."};
+}
+
+Step decide(Wire& wire, View& view) {
+  const Step step = next_step(view);
+  return step.kind == Step::Kind::blocked && measure_moves(wire, view) ? next_step(view) : step;
 }
 
 Outlook outlook_of(const View& view) {
@@ -179,11 +193,18 @@ Outlook outlook_of(const View& view) {
                fmt::format("{} the user {}.",
                            words[1] == "DELUSER" ? "Delete" : "Set the passwords and rules of",
                            words[2]));
-    for (const Setting& change :
-         member->is_wanted ? setting_changes(view, *member) : std::vector<Setting>())
+    for (const Setting& change : setting_changes(view, *member))
       add_once(change.is_start_only ? outlook.at_restart : outlook.changes,
-               fmt::format("Set {} to \"{}\".", change.name, change.value));
+               fmt::format("Set {} to \"{}\"{}.", change.name, change.value,
+                           member->is_sentinel ? " on the Sentinels" : ""));
+    if (member->is_wanted && member->is_sentinel && view.description.tls &&
+        !member->settings.contains("tls-cert-file"))
+      outlook.warnings.push_back(fmt::format(
+          "The Sentinel {} runs an earlier version, which does not report its certificate files.",
+          member->name));
   }
+  outlook.losses = losses_of_settings(view);
+  std::ranges::move(losses_of_moves(view, true), std::back_inserter(outlook.losses));
   return outlook;
 }
 

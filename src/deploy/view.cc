@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "deploy/settings.h"
 #include "resp/info_text.h"
 
 namespace banyan::deploy {
@@ -11,14 +12,13 @@ namespace {
 using resp::Value;
 
 std::vector<client::Words> questions_for(const Description& description, const Member& member) {
-  std::vector<client::Words> questions = {{"INFO"}, {"ACL", "LIST"}};
+  std::vector<client::Words> questions = {
+      {"INFO"}, {"ACL", "LIST"}, settings_question(description, member.is_sentinel)};
   if (member.is_sentinel) {
     for (const char* view : {"MASTER", "REPLICAS", "SENTINELS"})
       questions.push_back({"SENTINEL", view, description.group_name});
     return questions;
   }
-  questions.push_back({"CONFIG", "GET", "described-settings", "repl-ack-mode"});
-  for (const Setting& setting : description.settings) questions.back().push_back(setting.name);
   if (description.is_cluster)
     questions.insert(questions.end(),
                      {{"CLUSTER", "NODES"}, {"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLIENT", "INFO"}});
@@ -67,20 +67,16 @@ Result<> read_replies(Seen& seen, const Description& description, Wire::Replies 
                                               : "standalone";
   if (seen.facts.mode != mode)
     return fail("it runs in the mode " + seen.facts.mode + ", which cannot be changed");
-  const bool is_watching = !seen.is_sentinel || !replies[2].text.starts_with("ERR No such master");
-  if (!is_watching) replies.resize(2);
+  const bool is_watching = !seen.is_sentinel || !replies[3].text.starts_with("ERR No such master");
+  if (!is_watching) replies.resize(3);
   if (const auto wrong = std::ranges::find_if(replies, &Value::is_error); wrong != replies.end())
     return fail(wrong->text);
-  std::string users;
-  for (const Value& line : replies[1].items) users += line.text + "\n";
-  seen.hashes = read_hashes(users);
-  if (seen.is_sentinel) {
-    seen.watching.assign(replies.begin() + 2, replies.end());
-    return {};
-  }
+  for (const Value& line : replies[1].items) seen.users += line.text + "\n";
+  seen.hashes = read_hashes(seen.users);
   const std::vector<Value>& pairs = replies[2].items;
   for (std::size_t i = 0; i + 1 < pairs.size(); i += 2)
     seen.settings[pairs[i].text] = pairs[i + 1].text;
+  if (seen.is_sentinel) seen.watching.assign(replies.begin() + 3, replies.end());
   if (description.is_cluster) read_cluster(seen, replies);
   return {};
 }
@@ -129,6 +125,10 @@ std::vector<std::string> words_in(Bytes text) {
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return words;
+}
+
+std::int64_t Seen::figure(Bytes field) const {
+  return parse_int(resp::info_field(info, field)).value_or(0);
 }
 
 std::vector<dashboard::Watched> Seen::watched(std::size_t reply) const {

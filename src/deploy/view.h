@@ -24,14 +24,15 @@ struct Seen : Member {
   dashboard::Facts facts = {};
   std::string info = {};
   HashesByUser hashes = {};
+  std::string users = {};  // the lines of ACL LIST
+  SettingValues settings = {};
 
-  // Of a server.
-  std::map<std::string, std::string, std::less<>> settings = {};
   // Of a server in a cluster.
   std::string cluster_nodes = {}, ip = {};
   std::vector<dashboard::ClusterNode> known = {};
   dashboard::ClusterNode self = {};
-  std::vector<Export> exports = {};  // the newest first
+  std::vector<Export> exports = {};           // the newest first
+  std::vector<std::int64_t> slot_bytes = {};  // by slot, if measure_slots() has needed them
   // Of a Sentinel that watches the group: the replies to SENTINEL MASTER, REPLICAS and SENTINELS.
   std::vector<resp::Value> watching = {};
 
@@ -41,6 +42,7 @@ struct Seen : Member {
   bool serves_writes() const {
     return leads() && (facts.writes_refusal.empty() || facts.writes_refusal.starts_with("OOM"));
   }
+  std::int64_t figure(Bytes field) const;  // a number in INFO, or 0
   // Returns what a Sentinel says of the primary (0), the replicas (1) or the other Sentinels (2).
   std::vector<dashboard::Watched> watched(std::size_t reply) const;
 };

@@ -133,11 +133,8 @@ bool is_refusal(const Order& order, const resp::Value& reply);
 
 // Moves slots and their keys from their current owners to the group of the primary `to`.
 Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const std::string& to);
-// Moves the fewest slots needed to give all groups the same number. The groups of the `leaving`
-// primaries give up all their slots. With `is_one_step`, each source sends all that it has for a
-// target in one migration.
-Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& leaving = {},
-                          bool is_one_step = false);
+// Moves the fewest slots needed to give all groups the same number.
+Result<Plan> plan_balance(const Survey& survey);
 // The figures are indexed by slot.
 struct SlotCosts {
   std::string measure;  // "keys", "memory", "cpu" or "network"

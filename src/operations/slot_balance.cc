@@ -123,4 +123,18 @@ Balance balance_costs(const std::vector<SlotRanges>& owned,
   return Balancer(owned, costs).run();
 }
 
+std::vector<SlotRanges> balance_counts(const std::vector<SlotRanges>& owned, SlotRanges spare) {
+  int all = count_slots(spare);
+  for (const SlotRanges& slots : owned) all += count_slots(slots);
+  const int groups = static_cast<int>(owned.size());
+  std::vector<SlotRanges> arrivals;
+  for (int place = 0; SlotRanges slots : owned) {
+    const int share = all / groups + (place++ < all % groups ? 1 : 0), has = count_slots(slots);
+    take_slots(slots, std::min(share, has));
+    spare.insert(spare.end(), slots.begin(), slots.end());
+    arrivals.push_back(has < share ? join_slots(take_slots(spare, share - has)) : SlotRanges());
+  }
+  return arrivals;
+}
+
 }  // namespace banyan::dashboard

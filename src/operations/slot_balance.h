@@ -26,4 +26,8 @@ struct Balance {
 // `owned` has the slots of each group. `costs` is indexed by slot, and covers all those slots.
 Balance balance_costs(const std::vector<SlotRanges>& owned, const std::vector<std::int64_t>& costs);
 
+// Returns the slots that each group must receive so that all have the same number. `owned` begins
+// with the groups that have the most, and `spare` are the slots of groups that give up all theirs.
+std::vector<SlotRanges> balance_counts(const std::vector<SlotRanges>& owned, SlotRanges spare);
+
 }  // namespace banyan::dashboard

@@ -84,7 +84,6 @@ std::int64_t keys_of(const Survey& survey, const SlotMove& move,
 }
 
 Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
-                        bool is_one_step = false,
                         const std::vector<std::int64_t>& keys_by_slot = {}) {
   const int most = survey.kind() == Survey::Kind::cluster ? kStepsMax : kStepsMaxWithMap;
   Plan plan;
@@ -104,7 +103,7 @@ Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
         plan.questions.push_back({move.from, {mover(survey), "GETSLOTMIGRATIONS"}});
         plan.withdrawal.push_back({move.from, {mover(survey), "CANCELSLOTMIGRATIONS"}});
       }
-      add_steps(survey, move, is_one_step ? 1 : most, plan);
+      add_steps(survey, move, most, plan);
     }
   }
   plan.title = fmt::format("Move {} to {}", counted(moved, "slot"), fmt::join(targets, " and "));
@@ -126,39 +125,23 @@ Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const
   return plan_moves(survey, {{.slots = slots, .to = to}});
 }
 
-Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& leaving,
-                          bool is_one_step) {
+Result<Plan> plan_balance(const Survey& survey) {
   if (survey.slots() == 0) return fail("these servers have no slots");
   std::vector<const Group*> groups;
-  SlotRanges spare;
-  int all = 0;
-  for (const auto& [number, group] : survey.groups()) {
-    if (leaving.contains(group.primary))
-      spare.insert(spare.end(), group.slots.begin(), group.slots.end());
-    else
-      groups.push_back(&group);
-    all += count_slots(group.slots);
-  }
+  for (const auto& [number, group] : survey.groups()) groups.push_back(&group);
   // The groups with the most slots keep the remainder of the division. Ties are broken by address,
   // so that every dashboard makes the same plan.
   std::ranges::sort(groups, std::ranges::greater(), [](const Group* group) {
     return std::pair(count_slots(group->slots), group->primary);
   });
   std::vector<Wish> wishes;
-  const int count = static_cast<int>(groups.size());
-  for (int i = 0; i < count; ++i) {
-    const Group& group = *groups[static_cast<std::size_t>(i)];
-    const int share = all / count + (i < all % count ? 1 : 0), has = count_slots(group.slots);
-    if (has > share) {
-      SlotRanges rest = group.slots;
-      take_slots(rest, share);
-      spare.insert(spare.end(), rest.begin(), rest.end());
-    } else if (has < share) {
-      wishes.push_back({.slots = join_slots(take_slots(spare, share - has)), .to = group.primary});
-    }
-  }
+  std::vector<SlotRanges> owned;
+  for (const Group* group : groups) owned.push_back(group->slots);
+  const std::vector<SlotRanges> arrivals = balance_counts(owned, {});
+  for (std::size_t i = 0; i < groups.size(); ++i)
+    if (!arrivals[i].empty()) wishes.push_back({.slots = arrivals[i], .to = groups[i]->primary});
   if (wishes.empty()) return fail("the slots are already divided evenly among the groups");
-  TRY(Plan plan, plan_moves(survey, wishes, is_one_step));
+  TRY(Plan plan, plan_moves(survey, wishes));
   plan.measure = "slots";
   const std::vector<SlotMove> routes = plan.routes();
   for (const auto& [number, group] : survey.groups()) {
@@ -202,7 +185,7 @@ Result<Plan> plan_balance_by(const Survey& survey, const SlotCosts& costs) {
   if (wishes.empty())
     return fail(fmt::format("No move would improve the balance by {} noticeably.{}{}",
                             costs.measure, obstacle.empty() ? "" : " ", obstacle));
-  TRY(Plan plan, plan_moves(survey, wishes, false, costs.keys));
+  TRY(Plan plan, plan_moves(survey, wishes, costs.keys));
   if (!obstacle.empty()) plan.effects.insert(plan.effects.begin(), std::move(obstacle));
   plan.measure = costs.measure;
   plan.loads = std::move(loads);

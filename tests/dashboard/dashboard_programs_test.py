@@ -235,6 +235,10 @@ def test_a_description_is_applied_with_the_plan_of_the_command(nodes: Nodes):
         assert ask(page, APPLY, {"plan": plan["plan"]})[0] == 400
         wait_job(page, begin(page, APPLY, confirm=1))
         wait_until(lambda: len(shop.servers()) == 2, "the third server has ended")
+        shop.call(shop.primary(), "SET", "large", "x" * 8_000_000)
+        shop.edit(memory="4mb")
+        assert preview(page, APPLY)["confirm"] == \
+            {"count": 1, "what": "servers that lose keys or writes"}
         shop.edit(machines=HOSTS[:3], shard=2)
         assert "Did you mean shards?" in ask(page, APPLY, {})[1]["error"]
 

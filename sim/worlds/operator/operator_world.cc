@@ -197,6 +197,26 @@ class OperatorWorld {
     settle();
   }
 
+  // A simulated server uses a mebibyte, so this limit would leave it no room.
+  void mistype_memory() {
+    const auto generations = [this] {
+      std::vector<std::int64_t> all;
+      for (const auto& [name, set] : kubernetes_.all(kubernetes::kStatefulSet))
+        all.push_back(at(set, "metadata.generation").integer);
+      return all;
+    };
+    const std::vector<std::int64_t> before = generations();
+    change({{"memory", "1Mi"}});
+    stage_.wait_until("the resource is blocked", [this] {
+      return at(kubernetes_.all(kBanyan).at("shop"), "status.message")
+          .text.contains("allowEviction");
+    });
+    wait_for_whole_pass();
+    if (generations() != before) stage_.fail("the pods get less memory without consent");
+    change({{"memory", "32Mi"}});
+    settle();
+  }
+
   void set_secret(const std::string& name, const std::string& lines) {
     const kubernetes::Texts data = {{"password", to_base64(lines)}};
     CHECK(
@@ -313,6 +333,7 @@ class OperatorWorld {
       is_settled = !is_open || left == 1 || world_.rng().below(3) != 0;
       if (is_settled) settle();
     }
+    mistype_memory();
     scale_to_zero_and_back();
     check_writes();
     is_over_ = true;

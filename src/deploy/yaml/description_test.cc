@@ -4,8 +4,10 @@
 
 #include "base/text_file.h"
 #include "config/memory_files.h"
+#include "deploy/accounts.h"
 #include "deploy/configuration.h"
 #include "deploy/reading.h"
+#include "deploy/settings.h"
 #include "deploy/yaml/yaml.h"
 
 namespace banyan::deploy {
@@ -90,6 +92,13 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"users:\n  app: &news +@all", "line 4: a value that begins with & needs quotes"},
       {"users:\n  banyan: +get", "line 4: users.banyan: this name is reserved"},
       {"backup:\n  to: /b\n  schedule: “0 3 * * *”", "line 5: the line contains a curly quote"},
+      {"backup: {to: /b, schedule: 3 30 * * *}",
+       "line 3: backup.schedule: '30' is not a valid hour"},
+      {"backup: {to: /b, schedule: 0 0 30 2 *}",
+       "line 3: backup.schedule: the schedule matches no"},
+      {"backup: {to: 's3://'}", "line 3: backup.to: the name of a bucket"},
+      {"backup: {to: 's3://b', endpoint: store}", "line 3: backup.endpoint: https://host"},
+      {"settings: {min-replicas-to-write: 3}", "line 3: settings.min-replicas-to-write: a primary"},
       {"backup:\n  to: b", "line 4: backup.to: s3://bucket/prefix or the absolute path"},
       {"backup:\nto: /b", "line 4: to: there is no such key"},
       {"tls: {cert: /c, key: /k}", "line 3: tls.ca: this key is required"},
@@ -122,9 +131,58 @@ TEST(Placement, spreads_copies_over_zones_and_moves_none_for_a_new_shard) {
     EXPECT_EQ(std::ranges::count(four, host, &Member::host), 2);
 }
 
-TEST(OwnFile, keeps_the_state_and_takes_the_rest_from_a_changed_description) {
+TEST(Placement, only_adds_or_only_removes_servers_for_other_copies) {
+  Description description = *described("name: a\nmode: cluster\nmachines: [a, b, c, d]\n");
+  const auto hosts = [&](int copies) {
+    description.copies = copies;
+    std::string all;
+    for (const Member& member : place_members(description)) all += member.host;
+    return all;
+  };
+  // Deployments without a recorded placement depend on these two.
+  EXPECT_EQ(hosts(2), "abcdab");
+  EXPECT_EQ(hosts(3), "abcdabcda");
+  description.placement = {{0, 1}, {2, 3}, {0, 1}};
+  EXPECT_EQ(hosts(2), "abcdab");
+  EXPECT_EQ(hosts(3), "abccdaabd");
+  EXPECT_EQ(hosts(1), "acb");
+}
+
+TEST(Account, has_the_same_rights_however_they_are_written) {
+  const Account account{{"app", {"allkeys", "+get", "+@read", "+sentinel|master"}}, {}};
+  const auto matches = [&](Bytes rules) {
+    return has_rights_of(account, fmt::format("user app {} +sentinel|master", rules), false);
+  };
+  EXPECT_TRUE(matches("on sanitize-payload #00 ~* resetchannels -@all +get +@read"));
+  for (const Bytes rules : {"off ~* +get +@read", "on nopass ~* +get +@read", "on ~* +@all",
+                            "on ~* &* +get +@read", "on ~* +get +@read (~* +set)",
+                            "on ~* +get +@read +sentinel|reset", "on ~* +get +@read +unknown"})
+    EXPECT_FALSE(matches(rules)) << rules;
+}
+
+TEST(OwnFile, takes_a_memory_limit_only_if_that_evicts_no_more) {
+  const auto after = [](Bytes before, Bytes next) {
+    config::MemoryFiles files;
+    for (const Bytes keys : {before, next}) {
+      files.contents["/described"] = file_of(with(keys), 0);
+      EXPECT_TRUE(prepare_own_file(files, "/described", "/own"));
+    }
+    return values_of(settings_in(files.contents["/own"]));
+  };
+  EXPECT_EQ(after("memory: 1gb", "memory: 2gb")["maxmemory"], "2147483648");
+  EXPECT_EQ(after("memory: 2gb", "memory: 1gb")["maxmemory"], "2147483648");
+  EXPECT_EQ(after("", "memory: 1gb")["maxmemory"], "");
+  SettingValues derived = after("memory: 2gb", "");
+  EXPECT_EQ(derived["maxmemory-auto"], "");
+  EXPECT_TRUE(derived["described-settings"].contains("maxmemory,"));
+  constexpr Bytes kCache = "settings: {maxmemory-policy: allkeys-lru}";
+  EXPECT_EQ(after("", kCache)["maxmemory-policy"], "");
+  EXPECT_EQ(after(kCache, "")["maxmemory-policy"], "");
+}
+
+TEST(OwnFile, keeps_the_state_and_added_settings_when_the_description_changes) {
   config::MemoryFiles files;
-  files.contents["/described"] = "port 1\ntimeout 5\nrepl-voters a:1\n";
+  files.contents["/described"] = "port 1\ntimeout 5\nrepl-voters a:1\ndescribed-settings timeout\n";
   ASSERT_TRUE(prepare_own_file(files, "/described", "/own"));
   EXPECT_TRUE(files.contents["/own"].ends_with(files.contents["/described"]));
   const std::string rewritten = files.contents["/own"] += "replicaof b 1\nhz 20\nsentinel myid 7\n";
@@ -135,7 +193,7 @@ TEST(OwnFile, keeps_the_state_and_takes_the_rest_from_a_changed_description) {
   ASSERT_TRUE(prepare_own_file(files, "/described", "/own"));
   const std::string& own = files.contents["/own"];
   EXPECT_EQ(own.substr(own.find('\n') + 1),
-            "port 2\nrepl-voters a:1\nreplicaof b 1\nsentinel myid 7\n");
+            "port 2\nrepl-voters a:1\nreplicaof b 1\nhz 20\nsentinel myid 7\n");
 
   files.contents["/own"] = "port 3\n";
   EXPECT_FALSE(prepare_own_file(files, "/described", "/own"));

@@ -66,6 +66,10 @@ options::Section rollout_options(CommandLine& told) {
               {.name = "--yes",
                .help = "Do not ask before a plan that removes servers.",
                .set = options::assign(told.is_confirmed, true)},
+              {.name = "--allow-eviction",
+               .help = "Do not ask before a plan that makes servers evict keys, refuse writes or "
+                       "lose their data. --yes does not include this.",
+               .set = options::assign(told.allows_eviction, true)},
               {.name = "--timeout",
                .value = "SECONDS",
                .help = "Give up after this many seconds without progress. The default is 600.",

@@ -16,7 +16,7 @@ struct CommandLine {
   std::vector<std::string> files = {};  // the description; for prepare, the described and own file
   std::string out = {}, passwords = {}, ca_file = {};
   std::string with = {}, run = {};
-  bool is_local = false, is_dry = false, is_confirmed = false;
+  bool is_local = false, is_dry = false, is_confirmed = false, allows_eviction = false;
   int timeout_s = 600;
 };
 

@@ -25,18 +25,12 @@ class MachineFolder {
       : sources_(sources),
         description_(sources.description),
         folder_(std::move(folder)),
-        settings_(is_local ? folder_ + "/etc" : "/etc/banyan"),
-        data_(is_local ? folder_ + "/data" : "/var/lib/banyan"),
-        is_local_(is_local),
+        layout_{is_local ? folder_ : ""},
         password_name_(description_.name + ".password") {}
 
   void add(const std::vector<Member>& members, const Member& member) {
     const Service service = service_of(member);
-    const Paths paths{
-        .directory = data_ + "/" + service.instance,
-        .log_file = is_local_ ? "" : fmt::format("/var/log/banyan/{}.log", service.stem()),
-        .acl_file = fmt::format("{}/{}.acl", settings_, service.stem()),
-        .password_file = settings_ + "/" + password_name_};
+    const Paths paths = layout_.paths_of(description_, member);
     files_[service.stem() + ".described"] = described_file(description_, members, member, paths);
     files_[service.stem() + ".acl"] =
         acl_file_of(accounts_of(description_, sources_.hashes, member.is_sentinel));
@@ -44,12 +38,8 @@ class MachineFolder {
   }
 
   void add(const Service& service) {
-    const bool is_proxy = service.kind == Service::Kind::proxy;
-    const std::string url =
-        url_of(description_, seeds_of(description_), settings_ + "/" + password_name_, is_proxy);
     std::string& text = files_[service.stem() + ".conf"] = heading_of(description_);
-    for (std::vector<std::string> words : is_proxy ? proxy_options(description_, service.host, url)
-                                                   : backup_options(description_, url)) {
+    for (std::vector<std::string> words : layout_.options_of(description_, service)) {
       for (std::string& word : words) word = config::quote_if_needed(word);
       text += fmt::format("{}\n", fmt::join(words, " "));
     }
@@ -80,8 +70,8 @@ class MachineFolder {
  private:
   const Sources& sources_;
   const Description& description_;
-  const std::string folder_, settings_, data_;
-  const bool is_local_;
+  const std::string folder_;
+  const Layout layout_;
   const std::string password_name_;
   std::map<std::string, std::string> files_;  // by name
   std::vector<std::string> units_;

@@ -7,12 +7,14 @@
 #include <cstdio>
 
 #include "deploy/configuration.h"
+#include "deploy/differences.h"
 #include "deploy/health.h"
-#include "deploy/shape.h"
+#include "deploy/losses.h"
 #include "deploy/steps.h"
 #include "os/process.h"
 #include "os/waiting.h"
-#include "programs/deploy/services.h"
+#include "programs/deploy/companions.h"
+#include "programs/deploy/evictions.h"
 
 namespace banyan::deploy {
 namespace {
@@ -20,13 +22,25 @@ namespace {
 constexpr Duration kPass = 100ms;
 // Views are not atomic, so a refusal or an obstacle may be gone a moment later.
 constexpr Duration kObstacleTime = 10s;
-// Clients refresh their map of slots once a second. Until then they still send requests to a member
-// that has given its slots away.
-constexpr Duration kRedirectionTime = 1500ms;
 
 void say(const std::string& line) {
   fmt::print("{}\n", line);
   (void)std::fflush(stdout);
+}
+
+// `flag` is the option that gives the same consent.
+Result<> ask_for_consent(Bytes what, Bytes word, Bytes flag) {
+  if (::isatty(STDIN_FILENO) == 0)
+    return fail(fmt::format("nothing was changed. The plan {}, so it needs {}", what, flag));
+  say(fmt::format("The plan {}. Type {} to continue.", what, word));
+  char answer[16] = {};
+  if (std::fgets(answer, sizeof answer, stdin) == nullptr || trim(answer) != word)
+    return fail("nothing was changed");
+  return {};
+}
+
+bool saves(const client::Words& words) {
+  return words == client::Words{"CONFIG", "REWRITE"} || words == client::Words{"ACL", "SAVE"};
 }
 
 class Rollout {
@@ -40,7 +54,8 @@ class Rollout {
   }
 
   Result<> run() {
-    TRY(const View first, first_view());
+    TRY(View first, first_view());
+    measure_moves(wire_, first);
     const Outlook outlook = outlook_of(first);
     // After a change of `port` or of all machines, the old servers cannot be found.
     if (outlook.creates && !sources_.record.empty())
@@ -49,40 +64,55 @@ class Rollout {
           "new and empty. Keep at least one of the old servers in the description until apply has "
           "moved the data. To begin again without them, delete {}",
           sources_.record_path()));
-    show(outlook);
+    show(first, outlook.creates ? std::vector<Companion>() : look_at_companions(first));
     if (told_.is_dry) return {};
-    if (outlook.removes && !told_.is_confirmed) TRY_DO(ask_for_consent());
-    if (restarts())
-      for (const Seen& member : first.members) outdated_.insert(member.facts.run_id);
-    TRY(const View last, take_steps());
+    if (!outlook.losses.empty() && !allows_eviction_) {
+      TRY_DO(ask_for_consent("puts keys or writes at risk", "evict", "--allow-eviction"));
+      allows_eviction_ = true;
+    }
+    if (outlook.removes && !told_.is_confirmed)
+      TRY_DO(ask_for_consent("removes servers", "yes", "--yes"));
+    TRY_DO(take_steps());
     TRY_DO(write_record(files_, sources_));
-    if (restarts())
-      for (const Service& service : other_services(sources_.description)) TRY_DO(restart(service));
-    conclude(last);
+    TRY_DO(report_evictions());
+    if (restarts()) TRY_DO(restart_companions());
+    const std::vector<Companion> companions = await_companions();
+    conclude(look(), companions);
     return {};
   }
 
  private:
   bool restarts() const { return told_.action == CommandLine::Action::restart; }
+  Duration timeout() const { return told_.timeout_s * Duration(1s); }
+  Instant end_of_patience() const {
+    return os::monotonic_now() + std::min(kObstacleTime, timeout());
+  }
 
   View look() {
     const Description& description = sources_.description;
     View view = observe(wire_, description, sources_.hashes, place_members(description));
     find_leavers(wire_, view);
-    for (Seen& member : view.members)
+    view.description.allows_eviction = allows_eviction_;
+    for (Seen& member : view.members) {
       member.is_outdated = member.is_up() && outdated_.contains(member.facts.run_id);
+      member.paths = layout_of(view, member.host, told_.is_local).paths_of(description, member);
+    }
+    evictions_.update(view);
     return view;
   }
 
   // Services that have just been started get a moment.
   Result<View> first_view() {
-    for (const Instant end = os::monotonic_now() + std::min(kObstacleTime, timeout());;
-         wire_.pause(kPass)) {
+    for (const Instant end = end_of_patience();; wire_.pause(kPass)) {
       View view = look();
       std::string absent;
       for (const Seen& member : view.members)
         if (!member.is_up()) absent += fmt::format("\n  {}: {}", member.name, member.error);
-      if (absent.empty()) return view;
+      if (absent.empty()) {
+        for (Seen& member : view.members)
+          if ((member.is_outdated = restarts())) outdated_.insert(member.facts.run_id);
+        return view;
+      }
       if (os::monotonic_now() >= end)
         return fail(fmt::format(
             "nothing was changed, because not all servers can be used:{}\n{}", absent,
@@ -94,61 +124,147 @@ class Rollout {
     }
   }
 
-  void show(const Outlook& outlook) const {
+  std::vector<Companion> look_at_companions(const View& view) {
+    std::vector<Companion> companions;
+    for (const Service& service : other_services(sources_.description))
+      companions.push_back(look_at_companion(wire_, view, service, told_.is_local));
+    return companions;
+  }
+
+  // Companions that have just been started, or whose servers have just been joined, get a moment.
+  std::vector<Companion> await_companions() {
+    const auto is_awaited = [this](const Companion& its) {
+      return its.state == Companion::State::absent ||
+             (its.state == Companion::State::outdated && !told_.with.empty());
+    };
+    for (const Instant end = end_of_patience();; wire_.pause(kPass)) {
+      std::vector<Companion> companions = look_at_companions(look());
+      if (std::ranges::none_of(companions, is_awaited) || os::monotonic_now() >= end)
+        return companions;
+    }
+  }
+
+  // The outlook, with what only this program knows.
+  Outlook whole_outlook(const View& view, const std::vector<Companion>& companions) const {
+    Outlook outlook = outlook_of(view);
+    for (const Seen& member : view.members)
+      if (const Bytes password = password_of(member);
+          member.is_wanted && !password.empty() && password != sources_.internal_password)
+        outlook.at_restart.push_back(fmt::format(
+            "Make {} log in with the first password of the user {}.", member.name, kInternalUser));
+    for (const Companion& its : companions)
+      if (its.state != Companion::State::as_described)
+        (its.state == Companion::State::outdated ? outlook.at_restart : outlook.warnings)
+            .push_back(its.text);
+    return outlook;
+  }
+
+  void show(const View& view, const std::vector<Companion>& companions) const {
+    const Outlook outlook = whole_outlook(view, companions);
     std::vector<std::string> lines = outlook.changes;
+    if (const Step step = next_step(view);
+        lines.empty() && !restarts() && step.kind != Step::Kind::done)
+      lines.push_back(step.text);
     for (const std::string& line : outlook.at_restart) lines.push_back("At a restart: " + line);
     if (restarts()) lines.emplace_back("Restart all programs, replicas first.");
-    say(lines.empty() ? "Nothing differs from the description." : "Plan:");
+    for (const std::string& line : outlook.losses) lines.push_back("At risk: " + line);
+    say(!lines.empty()             ? "Plan:"
+        : outlook.warnings.empty() ? "Nothing differs from the description."
+                                   : "No server has to be changed.");
     for (const std::string& line : lines) say("  " + line);
+    // A real run gives its warnings at the end, since its steps may remove their causes.
+    if (told_.is_dry)
+      for (const std::string& line : outlook.warnings) say("Warning: " + line);
   }
 
-  static Result<> ask_for_consent() {
-    if (::isatty(STDIN_FILENO) == 0)
-      return fail("nothing was changed. The plan removes servers, so it needs --yes");
-    say("The plan removes servers. Type yes to continue.");
-    char answer[8] = {};
-    if (std::fgets(answer, sizeof answer, stdin) == nullptr || trim(answer) != "yes")
-      return fail("nothing was changed");
-    return {};
-  }
-
-  Duration timeout() const { return told_.timeout_s * Duration(1s); }
-
-  Result<View> take_steps() {
+  Result<> take_steps() {
     std::set<std::string> said;
     Instant progressed = os::monotonic_now(), unhindered = progressed;
     for (;; wire_.pause(kPass)) {
       View view = look();
-      const Step step = next_step(view);
-      if (step.kind == Step::Kind::done) return view;
-      const bool is_new = said.insert(step.text).second;
-      if (is_new && step.kind != Step::Kind::blocked) say(step.text);
+      TRY_DO(check_evictions());
+      const Step step = decide(wire_, view);
+      if (step.kind == Step::Kind::done) return {};
+      const bool is_new = said.insert(step.text).second && step.kind != Step::Kind::blocked;
+      if (is_new) say(step.text);
       // A restart command that has failed is not run again, since it may do more than restart.
-      if (step.kind == Step::Kind::restart && is_new) TRY_DO(restart(service_of(*step.member)));
+      if (step.kind == Step::Kind::restart && is_new) TRY_DO(restart_member(*step.member));
       const Result<> taken = take(step);
       const Instant now = os::monotonic_now();
       if (is_new) progressed = now;
       if (taken) unhindered = now;
-      if (!taken && (now - unhindered > std::min(kObstacleTime, timeout()) || is_lasting(taken)))
-        return std::unexpected(taken.error());
+      if (!taken && (now - unhindered > std::min(kObstacleTime, timeout()) || cannot_save(step)))
+        return taken;
       if (now - progressed > timeout())
         return fail(fmt::format("there was no progress for {} seconds. The last step was: {}",
                                 told_.timeout_s, step.text));
     }
   }
 
-  // Whether a change was applied but could not be saved. The change is in effect, so no later step
-  // would notice that a restart will undo it.
-  static bool is_lasting(const Result<>& taken) {
-    const Bytes text = taken.error().text();
-    return text.contains("refuses CONFIG REWRITE") || text.contains("refuses ACL SAVE");
+  // A change that was not saved is in effect, so no later step would notice that a restart will
+  // undo it.
+  bool cannot_save(const Step& step) {
+    std::vector<Wire::Call> calls;
+    for (const Wire::Call& call : step.calls)
+      if (saves(call.commands.back())) calls.push_back({call.address, {call.commands.back()}});
+    return std::ranges::any_of(wire_.call(calls), [](const Wire::Replies& replies) {
+      return replies && replies->front().is_error();
+    });
   }
 
   Result<> take(const Step& step) {
     if (step.kind == Step::Kind::blocked) return fail(step.text);
-    const bool removes = step.kind == Step::Kind::remove;
-    if (!std::exchange(has_just_removed_, removes) && removes) wire_.pause(kRedirectionTime);
-    return removes ? wire_.order({{step.member->reach, {{"SHUTDOWN"}}}}) : wire_.order(step.calls);
+    if (step.kind == Step::Kind::remove) return wire_.order({{step.member->reach, {{"SHUTDOWN"}}}});
+    if (step.squeezed != nullptr) evictions_.watch(*step.squeezed);
+    return wire_.order(step.calls);
+  }
+
+  Result<> check_evictions() const {
+    if (allows_eviction_ || evictions_.report().empty()) return {};
+    return fail(fmt::format(
+        "{}, although the plan had found room for them. Raise 'memory', or continue with "
+        "--allow-eviction",
+        fmt::join(evictions_.report(), ", and ")));
+  }
+
+  // A server evicts in the background, so the keys are counted until their number stays the same.
+  Result<> report_evictions() {
+    if (!evictions_.is_watching()) return {};
+    std::vector<std::string> before;
+    const Instant end = end_of_patience();
+    do {
+      before = evictions_.report();
+      wire_.pause(kPass);
+      look();
+    } while (evictions_.report() != before && os::monotonic_now() < end);
+    TRY_DO(check_evictions());
+    if (evictions_.report().empty()) say("No key was evicted.");
+    for (const std::string& clause : evictions_.report()) say(fmt::format("Warning: {}.", clause));
+    return {};
+  }
+
+  // A server that cannot save is restarted all the same, because that may be its remedy.
+  Result<> restart_member(const Seen& member) {
+    Wire::Call saving{member.reach, {{"ACL", "SAVE"}}};
+    if (!member.is_sentinel) saving.commands.push_back({"CONFIG", "REWRITE"});
+    if (const Result<> saved = wire_.order({saving}); !saved)
+      say("Warning: Users and settings that were made by hand may be lost: " +
+          saved.error().describe());
+    return restart(service_of(member));
+  }
+
+  // The next proxy is restarted only when the last one serves again.
+  Result<> restart_companions() {
+    for (const Service& service : other_services(sources_.description)) {
+      TRY_DO(restart(service));
+      if (told_.with.empty() || service.kind != Service::Kind::proxy) continue;
+      for (const Instant end = os::monotonic_now() + timeout();; wire_.pause(kPass)) {
+        const Companion proxy = look_at_companion(wire_, look(), service, told_.is_local);
+        if (proxy.state != Companion::State::absent) break;
+        if (os::monotonic_now() >= end) return fail("after its restart, " + proxy.text);
+      }
+    }
+    return {};
   }
 
   Result<> restart(const Service& service) {
@@ -171,28 +287,34 @@ class Rollout {
                             end ? "failed" : "timed out", service.unit(), service.host));
   }
 
-  void conclude(const View& view) const {
+  void conclude(const View& view, const std::vector<Companion>& companions) const {
     const Description& description = sources_.description;
     say("The servers are as described.");
     if (const Health health = health_of(view); !health.not_redundant.empty())
       say("Warning: " + health.not_redundant);
-    if (const Outlook outlook = outlook_of(view); !outlook.at_restart.empty())
+    const Outlook outlook = whole_outlook(view, companions);
+    for (const std::string& line : outlook.warnings) say("Warning: " + line);
+    if (!outlook.at_restart.empty())
       say(fmt::format("This needs render, install and restart: {}",
                       fmt::join(outlook.at_restart, " ")));
     const std::string url = url_of(description, seeds_of(description), "", true);
     say("Clients connect to " + url.substr(0, url.find('?')));
-    for (const Service& service : other_services(description))
-      if (service.kind == Service::Kind::proxy)
+    for (const auto& [service, state, text] : companions)
+      if (service.kind == Service::Kind::proxy && state != Companion::State::absent)
         say(fmt::format("  or to the proxy at {}",
                         dashboard::address_text(service.host, service.instance)));
     say(fmt::format("The password of the user default is in {}/default.", sources_.folder));
+    if (!description.is_cluster)
+      say("Clients must give the same login to the Sentinels, as with sentinel_kwargs in "
+          "redis-py.");
   }
 
   Files& files_;
   const Sources& sources_;
   const CommandLine& told_;
   Wire wire_;
-  bool has_just_removed_ = false;
+  bool allows_eviction_ = told_.allows_eviction;
+  Evictions evictions_;
   std::set<std::string> outdated_;  // the run ids of the processes that are to be restarted
 };
 

@@ -1,5 +1,7 @@
 #include "programs/deploy/services.h"
 
+#include <fmt/format.h>
+
 #include <array>
 
 namespace banyan::deploy {
@@ -10,6 +12,31 @@ std::string Service::stem() const {
 }
 
 std::string Service::unit() const { return kind == Kind::server ? stem() : "banyan-" + stem(); }
+
+std::string Layout::settings() const {
+  return local_folder.empty() ? "/etc/banyan" : local_folder + "/etc";
+}
+
+std::string Layout::password_file(const Description& description) const {
+  return fmt::format("{}/{}.password", settings(), description.name);
+}
+
+Paths Layout::paths_of(const Description& description, const Member& member) const {
+  const Service service = service_of(member);
+  const bool is_local = !local_folder.empty();
+  return {.directory = (is_local ? local_folder + "/data/" : "/var/lib/banyan/") + service.instance,
+          .log_file = is_local ? "" : fmt::format("/var/log/banyan/{}.log", service.stem()),
+          .acl_file = fmt::format("{}/{}.acl", settings(), service.stem()),
+          .password_file = password_file(description)};
+}
+
+Options Layout::options_of(const Description& description, const Service& service) const {
+  const bool is_proxy = service.kind == Service::Kind::proxy;
+  const std::string url =
+      url_of(description, seeds_of(description), password_file(description), is_proxy);
+  return is_proxy ? proxy_options(description, service.host, url)
+                  : backup_options(description, url);
+}
 
 Service service_of(const Member& member) {
   return {member.is_sentinel ? Service::Kind::sentinel : Service::Kind::server, member.host,

@@ -4,7 +4,7 @@
 // Threads   None; pure functions.
 #pragma once
 
-#include "deploy/members.h"
+#include "deploy/configuration.h"
 
 namespace banyan::deploy {
 
@@ -15,6 +15,17 @@ struct Service {
 
   std::string unit() const;  // "banyan-sentinel@26379"
   std::string stem() const;  // of its files in /etc/banyan: "sentinel@26379"
+};
+
+// Where a machine has the files of a deployment.
+struct Layout {
+  std::string local_folder =
+      {};  // with --local; otherwise the files are where the package has them
+
+  std::string settings() const;
+  std::string password_file(const Description& description) const;
+  Paths paths_of(const Description& description, const Member& member) const;
+  Options options_of(const Description& description, const Service& service) const;
 };
 
 Service service_of(const Member& member);

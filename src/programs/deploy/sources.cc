@@ -2,8 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/number.h"
 #include "base/password_file.h"
+#include "base/take_until.h"
 #include "base/text_file.h"
+#include "deploy/members.h"
 #include "deploy/reading.h"
 #include "deploy/yaml/yaml.h"
 
@@ -32,6 +37,63 @@ Result<> check_fixed_keys(const Sources& sources) {
       return fail(fmt::format(
           "'{}' cannot be changed; {} has the value that the deployment was set up with",
           line.substr(0, line.find(':')), sources.record_path()));
+  return {};
+}
+
+// The record names machines by their places in the list, so that one can take the place of another.
+// It applies only to a list with the same number of machines, in the same zones.
+std::string zones_line_of(const Description& description) {
+  std::string line = "zones:";
+  for (const Machine& machine : description.machines)
+    line += " " + (machine.zone.empty() ? "-" : machine.zone);
+  return line + "\n";
+}
+
+std::string placement_lines_of(const Description& description) {
+  const std::vector<Member> members = place_members(description);
+  const std::vector<Machine>& machines = description.machines;
+  std::string lines = zones_line_of(description);
+  for (int shard = 0; shard < description.shards; ++shard) {
+    lines += "shard:";
+    for (const Member& member : members)
+      if (!member.is_sentinel && member.shard == shard)
+        lines += fmt::format(
+            " {}", std::ranges::find(machines, member.host, &Machine::host) - machines.begin());
+    lines += "\n";
+  }
+  return lines;
+}
+
+Result<> read_placement(Sources& sources) {
+  Description& description = sources.description;
+  if (!sources.record.contains("\n" + zones_line_of(description))) return {};
+  for (Bytes rest = sources.record; !rest.empty();) {
+    Bytes line = take_until(rest, '\n');
+    if (take_until(line, ' ') != "shard:") continue;
+    std::vector<std::size_t>& places = description.placement.emplace_back();
+    while (!line.empty()) {
+      const auto place = parse_unsigned(take_until(line, ' '));
+      if (!place || *place >= description.machines.size() || std::ranges::count(places, *place) > 0)
+        return fail(fmt::format("{} has a wrong line for shard {}", sources.record_path(),
+                                description.placement.size() - 1));
+      places.push_back(*place);
+    }
+  }
+  return {};
+}
+
+// Files that were rendered before show that the deployment has passwords already.
+Result<> check_first_rendering(Files& files, const CommandLine& told, const Sources& sources) {
+  if (files.exists(fmt::format("{}/{}", sources.folder, kInternalUser))) return {};
+  for (const Machine& machine : sources.description.machines)
+    if (const std::string path = fmt::format("{}/{}/files/{}.password", told.out, machine.host,
+                                             sources.description.name);
+        files.exists(path))
+      return fail(
+          fmt::format("{0}/{1} is missing, but {2} was rendered with it. Bring the folder back, or "
+                      "name it with "
+                      "--passwords. To set up a new deployment with new passwords, delete {3}",
+                      sources.folder, kInternalUser, path, told.out));
   return {};
 }
 
@@ -82,6 +144,8 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
     return fail(fmt::format(
         "the folder {} does not exist. Run render first, or name the folder with --passwords",
         sources.folder));
+  if (told.action == CommandLine::Action::render)
+    TRY_DO(check_first_rendering(files, told, sources));
   TRY_DO(files.make_directories(sources.folder));
   if (files.exists(sources.record_path())) {
     TRY(sources.record, read_text_file(files, sources.record_path()));
@@ -93,6 +157,7 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
     description.group_name = names.front();
   }
   TRY_DO(check_fixed_keys(sources));
+  TRY_DO(read_placement(sources));
   TRY_DO(read_users(env, told, sources));
   return sources;
 }
@@ -101,6 +166,7 @@ Result<> write_record(Files& files, const Sources& sources) {
   std::string record;
   for (const std::string& line : fixed_keys_of(sources.description)) record += line;
   for (const User& user : sources.description.users) record += fmt::format("user: {}\n", user.name);
+  record += placement_lines_of(sources.description);
   if (record == sources.record) return {};
   return write_whole_file(files, sources.record_path(), record);
 }

@@ -2,9 +2,9 @@
 //
 // Vocabulary   The folder has a file for each user. Its first line is the password that programs
 //              use, and all its lines are accepted. The folder also keeps the generated name of a
-//              group. Its *record* lists the users and the unchangeable keys of the last `apply`.
+//              group. Its *record* lists the users, the unchangeable keys and the placement of the last `apply`.
 // Invariants   A password file is never changed, and none is generated for a user of the record.
-//              Only `render` creates the folder. So neither a lost file nor a mistyped path
+//              Only `render` creates the folder, and not over files that it has rendered with another. So neither a lost file nor a mistyped path
 //              replaces the passwords of a running deployment.
 // Threads      None.
 // Failure      The error names the file.

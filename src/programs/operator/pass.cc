@@ -5,8 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/number.h"
-#include "deploy/shape.h"
+#include "deploy/losses.h"
 #include "deploy/steps.h"
 #include "programs/operator/secrets.h"
 #include "programs/operator/status.h"
@@ -19,17 +18,6 @@ using deploy::NextStep;
 using deploy::Step;
 
 constexpr Duration kAfterStep = 200ms, kWhileWaiting = 500ms, kAtRest = 2s;
-
-// Returns the bytes of a quantity such as 10Gi or 1.5T, or 0 if it has another form.
-double bytes_in(Bytes quantity) {
-  const double base = quantity.ends_with('i') ? 1024 : 1000;
-  if (quantity.ends_with('i')) quantity.remove_suffix(1);
-  const std::size_t unit = quantity.empty() ? Bytes::npos : Bytes("KMGTPE").find(quantity.back());
-  if (unit == Bytes::npos) return parse_double(quantity).value_or(0);
-  double bytes = parse_double(quantity.substr(0, quantity.size() - 1)).value_or(0);
-  for (std::size_t i = 0; i <= unit; ++i) bytes *= base;
-  return bytes;
-}
 
 bool has_condition(const Object& object, Bytes type) {
   return std::ranges::any_of(at(object, "status.conditions").items, [&](const Object& condition) {
@@ -63,11 +51,14 @@ class Pass {
     if (description_.is_paused) return Step{Step::Kind::blocked, "The resource is paused."};
     TRY_DO(label_roles());
     TRY_DO(remove_released_claims());
+    // A pod that ends would return with the new template, whatever the core decides.
+    if (NextStep step = deploy::refuse_losses(view_, deploy::losses_of_settings(view_)))
+      return *step;
     TRY_DO(keep_objects());
     // A pod that is deleted before its set has seen the new template returns with the old one.
     if (inventory_.has_written() || !std::ranges::all_of(inventory_.all(kStatefulSet), is_observed))
       return Step{Step::Kind::wait, "Waiting for Kubernetes to apply the changed objects."};
-    const Step step = deploy::next_step(view_);
+    const Step step = deploy::decide(tools_.wire, view_);
     if (step.kind != Step::Kind::done) return take(step);
     TRY(const NextStep last, finish());
     return last.value_or(step);

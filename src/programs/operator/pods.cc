@@ -188,13 +188,12 @@ PodTemplate template_of(const Resource& resource, const Pod& pod) {
           digest};
 }
 
-// The limit is the one from which maxmemory-auto derives at least `memory`; see docs/memory.md.
 Fragment resources_of_server(const Resource& resource) {
   if (const Object& given = at(resource.object, "spec.resources"); !given.is_null())
     return fragment_of(given);
-  const std::int64_t megabytes = resource.description.memory >> 20;
+  const std::int64_t megabytes = resource.description.container_bytes >> 20;
   if (megabytes == 0) return Fragment(object({}));
-  const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes * 27 / 10 + 64)}}));
+  const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes)}}));
   return Fragment(object({{"requests", amount}, {"limits", amount}}));
 }
 
@@ -219,8 +218,6 @@ PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password)
   pod.readiness_page = "/health";
   if (set.is_of_sentinels) return template_of(resource, pod);
   pod.resources = resources_of_server(resource);
-  // Clients refresh their map of slots once a second, and need a removed shard's redirections.
-  if (resource.description.is_cluster) pod.linger_s = 2;
   for (const deploy::Setting& setting : resource.description.settings)
     if (setting.is_start_only) pod.start_only += deploy::line_of(setting);
   return template_of(resource, pod);

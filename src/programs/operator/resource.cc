@@ -17,6 +17,16 @@ json::Fragment fragment_of(const Texts& texts) {
   });
 }
 
+double bytes_in(Bytes quantity) {
+  const double base = quantity.ends_with('i') ? 1024 : 1000;
+  if (quantity.ends_with('i')) quantity.remove_suffix(1);
+  const std::size_t unit = quantity.empty() ? Bytes::npos : Bytes("KMGTPE").find(quantity.back());
+  if (unit == Bytes::npos) return parse_double(quantity).value_or(0);
+  double bytes = parse_double(quantity.substr(0, quantity.size() - 1)).value_or(0);
+  for (std::size_t i = 0; i <= unit; ++i) bytes *= base;
+  return bytes;
+}
+
 Result<Resource> read_resource(Object object, const Defaults& defaults) {
   TRY(deploy::Description description,
       deploy::read_description(deploy::tree_of(at(object, "spec")), deploy::Platform::kubernetes));
@@ -31,6 +41,13 @@ Result<Resource> read_resource(Object object, const Defaults& defaults) {
     tls->key_file = fmt::format("{}/tls.key", kTlsFolder);
     tls->ca_file = fmt::format("{}/ca.crt", kTlsFolder);
   }
+  // By default, the limit is the one from which maxmemory-auto derives at least `memory`; see
+  // docs/memory.md.
+  if (const Object& given = at(object, "spec.resources"); !given.is_null())
+    description.container_bytes = static_cast<std::int64_t>(
+        std::clamp(bytes_in(deploy::tree_of(at(given, "limits.memory")).text), 0.0, 1e15));
+  else if (description.memory != 0)
+    description.container_bytes = ((description.memory >> 20) * 27 / 10 + 64) << 20;
   return Resource{std::move(object), std::move(description), space, defaults.cluster_domain};
 }
 

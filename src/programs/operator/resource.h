@@ -31,6 +31,9 @@ inline constexpr Bytes kPasswordKey = "password";
 using Texts = std::map<std::string, std::string, std::less<>>;
 json::Fragment fragment_of(const Texts& texts);
 
+// Returns the bytes of a quantity such as 10Gi or 1.5T, or 0 if it has another form.
+double bytes_in(Bytes quantity);
+
 // The operator's options that apply to all resources.
 struct Defaults {
   std::string image = {}, cluster_domain = "cluster.local";

@@ -137,15 +137,21 @@ Result<Plan> plan_rollout(std::vector<std::string> arguments, const ProgramRepor
   Plan plan{
       .title = fmt::format("{} {}", action == "apply" ? "Apply" : "Restart the programs of", name),
       .program = action};
-  std::int64_t removals = 0;
+  std::int64_t removals = 0, risks = 0;
   for (const std::string& line : printed_lines(dry_run.output, SIZE_MAX)) {
     if (line != "Plan:") plan.effects.emplace_back(trim(line));
     removals += line.starts_with("  Remove ") ? 1 : 0;
+    risks += line.starts_with("  At risk: ") ? 1 : 0;
   }
-  // Without --yes, the program refuses any removal that the user has not seen.
+  // Without these options, the program refuses any removal or loss that the user has not seen.
   if (removals > 0) {
     plan.loss = {removals, "servers that are removed"};
     arguments.emplace_back("--yes");
+  }
+  if (risks > 0) {
+    plan.loss = {removals + risks, removals > 0 ? "servers that are removed, or lose keys or writes"
+                                                : "servers that lose keys or writes"};
+    arguments.emplace_back("--allow-eviction");
   }
   plan.arguments = std::move(arguments);
   return plan;

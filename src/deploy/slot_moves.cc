@@ -1,0 +1,144 @@
+#include "deploy/slot_moves.h"
+
+#include <numeric>
+
+#include "deploy/cluster_view.h"
+#include "operations/slot_balance.h"
+
+namespace banyan::deploy {
+namespace {
+
+using dashboard::count_slots;
+using dashboard::SlotRanges;
+
+struct Holder {
+  const Seen* primary;
+  SlotRanges slots;
+  bool stays;
+};
+
+// A shard that has not been joined yet is represented by any of its empty servers.
+std::vector<Holder> holders_in(const View& view) {
+  std::vector<Holder> holders;
+  int slots = 0;
+  for (const Seen* owner : members_where(view, owns_slots)) {
+    holders.push_back({owner, owner->self.slots, is_in_wanted_shard(view, *owner)});
+    slots += count_slots(owner->self.slots);
+  }
+  for (int shard = 0; shard < view.description.shards; ++shard) {
+    if (std::ranges::count(holders, shard, [](const Holder& its) { return its.primary->shard; }) >
+        0)
+      continue;
+    const Seen* const empty = first_where(
+        view, [&](const Seen& its) { return its.shard == shard && its.is_wanted && its.leads(); });
+    if (empty == nullptr) return {};
+    holders.push_back({empty, {}, true});
+  }
+  return slots == kClusterSlots ? holders : std::vector<Holder>();
+}
+
+// Finds the move that comes next, and changes the holders as it will.
+std::optional<Move> make_move(std::vector<Holder>& holders) {
+  std::ranges::sort(holders, {}, [](const Holder& its) {
+    return std::tuple(!its.stays, -count_slots(its.slots), its.primary->shard, its.primary);
+  });
+  std::vector<SlotRanges> owned;
+  SlotRanges spare;
+  for (const Holder& holder : holders)
+    if (holder.stays)
+      owned.push_back(holder.slots);
+    else
+      spare.insert(spare.end(), holder.slots.begin(), holder.slots.end());
+  const std::vector<SlotRanges> arrivals = dashboard::balance_counts(owned, std::move(spare));
+  for (std::size_t i = 0; i < arrivals.size(); ++i) {
+    if (arrivals[i].empty()) continue;
+    for (Holder& source : holders) {
+      const SlotRanges slots = dashboard::common_slots(arrivals[i], source.slots);
+      if (slots.empty()) continue;
+      source.slots = dashboard::common_slots(source.slots, slots_outside(slots));
+      holders[i].slots.insert(holders[i].slots.end(), slots.begin(), slots.end());
+      holders[i].slots = dashboard::join_slots(holders[i].slots);
+      return Move{source.primary, holders[i].primary, slots};
+    }
+  }
+  return std::nullopt;
+}
+
+std::int64_t data_bytes(const Seen& server) {
+  if (server.facts.keys == 0) return 0;
+  std::int64_t bytes = server.facts.memory;
+  for (const Bytes other : {"used_memory_startup", "mem_total_replication_buffers",
+                            "mem_clients_normal", "mem_cluster_links"})
+    bytes -= server.figure(other);
+  return std::max<std::int64_t>(bytes, 0);
+}
+
+// The samples may have missed a large key, so the memory that they do not explain counts in full.
+std::int64_t leaving_bytes(const Seen& source, const SlotRanges& slots) {
+  const std::int64_t all = data_bytes(source);
+  if (source.slot_bytes.empty()) return all;
+  const auto bytes = source.slot_bytes.begin();
+  std::int64_t sum = std::max<std::int64_t>(all - std::reduce(bytes, source.slot_bytes.end()), 0);
+  for (const auto& [first, last] : slots) sum += std::reduce(bytes + first, bytes + last + 1);
+  return std::min(sum, all);
+}
+
+Wire::Replies ask_one(Wire& wire, const Seen& server, std::vector<client::Words> commands) {
+  if (commands.empty()) return {};
+  return std::move(wire.call({{server.reach, std::move(commands)}}).front());
+}
+
+// Each slot counts with the number of its keys times the mean size of some of them.
+Result<> measure_range(Wire& wire, Seen& source, const SlotRanges& slots) {
+  constexpr const char* kSamples = "8";
+  std::vector<client::Words> questions;
+  std::vector<std::size_t> numbers;
+  for (const auto& [first, last] : slots)
+    for (int slot = first; slot <= last; ++slot) {
+      numbers.push_back(static_cast<std::size_t>(slot));
+      questions.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
+      questions.push_back({"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), kSamples});
+    }
+  TRY(const std::vector<resp::Value> listed, ask_one(wire, source, std::exchange(questions, {})));
+  for (std::size_t i = 0; i < numbers.size(); ++i)
+    for (const resp::Value& key : listed[2 * i + 1].items)
+      questions.push_back({"MEMORY", "USAGE", key.text});
+  TRY(const std::vector<resp::Value> sizes, ask_one(wire, source, std::move(questions)));
+  auto size = sizes.begin();
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    const std::int64_t samples = std::ssize(listed[2 * i + 1].items);
+    std::int64_t sum = 0;
+    for (std::int64_t sample = 0; sample < samples; ++sample) sum += size++->integer;
+    if (samples > 0) source.slot_bytes[numbers[i]] = sum / samples * listed[2 * i].integer;
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<Move> moves_of(const View& view) {
+  std::vector<Move> moves;
+  if (!view.description.is_cluster || has_even_slots(view)) return moves;
+  std::vector<Holder> holders = holders_in(view);
+  while (std::optional<Move> move = make_move(holders)) moves.push_back(*std::move(move));
+  return moves;
+}
+
+std::int64_t arriving_bytes(const std::vector<Move>& moves, const Seen& target) {
+  std::map<const Seen*, SlotRanges> by_source;
+  for (const Move& move : moves)
+    if (move.target == &target)
+      std::ranges::copy(move.slots, std::back_inserter(by_source[move.source]));
+  std::int64_t bytes = 0;
+  for (const auto& [source, slots] : by_source) bytes += leaving_bytes(*source, slots);
+  return bytes;
+}
+
+void measure_slots(Wire& wire, Seen& source) {
+  constexpr int kSlotsAtOnce = 256;
+  source.slot_bytes.assign(kClusterSlots, 0);
+  for (SlotRanges left = source.self.slots; !left.empty();)
+    if (!measure_range(wire, source, dashboard::take_slots(left, kSlotsAtOnce))) return;
+}
+
+}  // namespace banyan::deploy

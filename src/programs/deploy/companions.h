@@ -1,0 +1,29 @@
+// Compares the proxies and the backup program with their rendered files.
+//
+// Vocabulary   A *companion* is a proxy or the backup program. Each reports the digest of its options:
+//              a proxy in INFO, and the backup program in the name of its connections to the primaries.
+// Threads      The caller's, which waits for the answers.
+// Failure      What does not answer is reported as such.
+#pragma once
+
+#include "deploy/view.h"
+#include "programs/deploy/services.h"
+
+namespace banyan::deploy {
+
+struct Companion {
+  enum class State : std::uint8_t {
+    as_described,
+    outdated,  // it runs with other options
+    doubtful,  // it runs, but something about it is wrong or unknown
+    absent,
+  };
+  Service service;
+  State state = State::as_described;
+  std::string text = {};  // a sentence, unless it is as described
+};
+
+Layout layout_of(const View& view, const std::string& host, bool is_local);
+Companion look_at_companion(Wire& wire, const View& view, const Service& service, bool is_local);
+
+}  // namespace banyan::deploy

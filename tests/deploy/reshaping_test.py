@@ -1,0 +1,157 @@
+"""Changes of a description that could cost keys or writes."""
+import time
+
+from deploy.deploy_test import HOSTS, Shop
+from devkit.described import started_in
+from lib.nodes import Nodes
+from lib.resp import ReplyError, info
+from lib.wait import wait_until
+
+CACHE = {"maxmemory-policy": "allkeys-lru"}
+
+
+def fill(shop: Shop, unit, keys, size):
+    with shop.connect(unit.machine.name, int(unit.name.partition("@")[2])) as client:
+        for key in keys:
+            client.call("SET", key, "x" * size)
+
+
+def primaries(shop: Shop):
+    return sorted((unit for unit in shop.servers() if shop.call(unit, "ROLE")[0] == b"master"),
+                  key=lambda unit: unit.name)
+
+
+def count_keys(shop: Shop):
+    return sum(shop.call(unit, "DBSIZE") for unit in primaries(shop))
+
+
+def tags_of(shop: Shop, unit):
+    """Hash tags of different slots that this primary owns, in the order of the slots."""
+    port = int(unit.name.partition("@")[2])
+    ranges = [(first, last) for first, last, owner, *_ in shop.call(unit, "CLUSTER", "SLOTS")
+              if owner[1] == port]
+    with shop.connect(unit.machine.name, port) as client:
+        slots = {client.call("CLUSTER", "KEYSLOT", number): number for number in range(600)}
+    return [f"{{{slots[slot]}}}" for slot in sorted(slots)
+            if any(first <= slot <= last for first, last in ranges)]
+
+
+def test_less_memory_evicts_only_with_consent(nodes: Nodes):
+    with Shop(nodes, copies=2, memory="64mb", settings=CACHE) as shop:
+        shop.roll_out()
+        fill(shop, shop.primary(), range(200), 100_000)
+        said = shop.roll_out(memory="40mb")
+        assert "At risk" not in said and "No key was evicted." in said
+        shop.edit(memory="8mb").install()
+        assert "would evict keys, because it needs about 2" in shop.run("apply", "--dry-run")
+        assert "needs --allow-eviction" in shop.run("apply", "--yes", code=1)
+        assert "needs --allow-eviction" in shop.run("restart", "--with", "false", code=1)
+        for unit in shop.servers():
+            unit.stop()
+            unit.start(shop.programs)
+            wait_until(lambda: shop.call(unit, "DBSIZE") == 200, "it has all keys", 30)
+            assert shop.call(unit, "CONFIG", "GET", "maxmemory")[1] == b"%d" % (40 << 20)
+        said = shop.run("apply", "--allow-eviction")
+        assert count_keys(shop) < 100 and f"has evicted {200 - count_keys(shop)} keys" in said
+        assert shop.apply().startswith("Nothing differs")
+
+
+def test_a_policy_that_evicts_needs_consent_on_a_full_server(nodes: Nodes):
+    with Shop(nodes, copies=2, memory="16mb") as shop:
+        shop.roll_out()
+        fill(shop, shop.primary(), range(80), 100_000)
+        shop.edit(memory="8mb")
+        assert "would refuse writes" in shop.run("apply", code=1)
+        shop.run("apply", "--allow-eviction")
+        shop.edit(settings=CACHE)
+        assert "would evict keys" in shop.run("apply", code=1)
+        assert "At risk" not in shop.roll_out(memory="32mb") and count_keys(shop) == 80
+
+
+def test_shrinking_measures_the_slots_that_move(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=1, shards=4, memory="36mb", settings=CACHE) as shop:
+        shop.roll_out()
+        for unit in primaries(shop):
+            fill(shop, unit, tags_of(shop, unit)[:100], 150_000)
+        last = primaries(shop)[3]
+        tags = tags_of(shop, last)
+        # The samples of this slot are unlikely to include its large key.
+        fill(shop, last, [f"{tags[0]}{number}" for number in range(500)], 10)
+        fill(shop, last, [f"{tags[0]}large"], 10_000_000)
+        before = count_keys(shop)
+        shop.edit(shards=3).install()
+        said = shop.run("apply", "--yes", code=1)
+        assert "with the slots that it receives" in said and "needs --allow-eviction" in said
+        assert count_keys(shop) == before and len(primaries(shop)) == 4
+        # All the data of the last shard would still be too much for any one of the others.
+        shop.call(last, "DEL", f"{tags[0]}large")
+        assert "No key was evicted." in shop.apply()
+        wait_until(lambda: len(shop.servers()) == 3, "the last shard has ended")
+        assert count_keys(shop) == before - 1
+
+
+def test_other_copies_only_add_or_only_remove_servers(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=2, machines=HOSTS[:4]) as shop:
+        shop.roll_out()
+        first = set(shop.servers())
+        said = shop.roll_out(copies=3)
+        assert said.count("  Join ") == 3 and "Remove" not in said and first < set(shop.servers())
+        assert shop.apply().startswith("Nothing differs")
+        said = shop.roll_out(copies=2)
+        assert said.count("  Remove ") == 3 and "Join" not in said
+
+
+def test_a_shard_returns_right_after_it_was_removed(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=2, shards=4) as shop:
+        shop.roll_out()
+        shop.roll_out(shards=3)
+        wait_until(lambda: len(shop.servers()) == 6, "the servers of the shard have ended")
+        shop.edit(shards=4).install()
+        shop.run("apply", "--timeout", "25")  # the others ban its servers for a minute
+        assert b"cluster_size:4\r" in shop.call(shop.servers()[0], "CLUSTER", "INFO")
+
+
+def test_a_group_takes_writes_while_its_sentinels_move(nodes: Nodes):
+    settings = {"min-replicas-to-write": 1, "primary-lease": 3000}
+    with Shop(nodes, proxies=1, settings=settings) as shop:
+        shop.roll_out()
+        with shop.writer() as writer:
+            wait_until(lambda: writer.acknowledged, "a first write")
+            said = shop.roll_out(sentinelPort=shop.port + 4)
+        assert writer.errors == [] and writer.lost() == [] and "to take writes" not in said
+        assert "At a restart: Give banyan-proxy" in said
+        with shop.connect(HOSTS[0], shop.port + 4) as sentinel:
+            assert info(sentinel, "sentinel")["master0"].endswith("slaves=2,sentinels=3")
+
+
+def test_a_server_without_slots_redirects_its_clients_before_it_ends(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=1) as shop:
+        shop.roll_out()
+        source, target, _ = primaries(shop)
+        key = tags_of(shop, source)[0]
+        slots = next(each[:2] for each in shop.call(source, "CLUSTER", "SLOTS")
+                     if each[2][1] == shop.port)
+
+        def is_redirected():
+            try:
+                return client.call("GET", key) and False
+            except ReplyError as error:
+                return "MOVED" in str(error)
+        with shop.connect(source.machine.name, shop.port) as client:
+            began = time.monotonic()
+            shop.call(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *slots, "NODE",
+                      shop.call(target, "CLUSTER", "MYID"))
+            wait_until(is_redirected, "the slots have moved", 30)
+            source.stop()
+            assert time.monotonic() - began >= 1.5
+        assert len([unit for unit in started_in(shop.folder) if unit.pid()]) == 2
+
+
+for test in (test_less_memory_evicts_only_with_consent,
+             test_a_policy_that_evicts_needs_consent_on_a_full_server,
+             test_shrinking_measures_the_slots_that_move,
+             test_other_copies_only_add_or_only_remove_servers,
+             test_a_shard_returns_right_after_it_was_removed,
+             test_a_group_takes_writes_while_its_sentinels_move,
+             test_a_server_without_slots_redirects_its_clients_before_it_ends):
+    test.limit_s = 180
