@@ -50,6 +50,9 @@ class Process {
 };
 
 Result<> Process::read_passwords(CommandLine& told) {
+  // banyan deploy looks for this name. Other users may lack the right to set one.
+  if (!told.options_digest.empty() && told.servers && told.servers->login.user == "banyan")
+    told.servers->login.client_name = "banyan-backup:" + told.options_digest;
   return told.servers ? client::read_password_files(env_.files(), *told.servers) : Result<>();
 }
 
