@@ -3,8 +3,9 @@
 //
 // Invariants   A step depends on the view alone, so the caller may be killed at any time, and its
 //              successor continues. Every step may be repeated. No member that runs is stopped or
-//              restarted while another wanted one is out of step, unless it is cut off itself. The core names only the first primary
-//              of a group or shard, and otherwise asks the Sentinels or the cluster for a handover.
+//              restarted while a wanted one is out of step, unless it is cut off itself. The core
+//              names only the first primary of a group or shard, and otherwise asks the Sentinels
+//              or the cluster for a handover.
 // Threads      None; pure functions.
 // Failure      A step of the kind `blocked` says what a person has to do.
 #pragma once

@@ -181,6 +181,7 @@ std::unique_ptr<Node> FakeKubernetes::start_process(Env& env, const std::string&
   Result<config::Loaded> loaded =
       config::load(files, config::parse_command_line(words), [] { return ""; });
   CHECK(loaded.has_value());
+  static_cast<SimEnv&>(env).set_memory_meter([] { return std::uint64_t{2} << 20U; });
   auto node = std::make_unique<ServerNode>(env, *std::move(loaded));
   const Result<> started = node->server().start();
   if (!started) fmt::print("{} cannot start: {}\n", pod, started.error().describe());

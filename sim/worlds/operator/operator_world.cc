@@ -197,7 +197,7 @@ class OperatorWorld {
     settle();
   }
 
-  // A simulated server uses a mebibyte, so this limit would leave it no room.
+  // A simulated server uses two mebibytes, so this limit would leave it no room.
   void mistype_memory() {
     const auto generations = [this] {
       std::vector<std::int64_t> all;

@@ -1,7 +1,7 @@
 // Compares the proxies and the backup program with their rendered files.
 //
-// Vocabulary   A *companion* is a proxy or the backup program. Each reports the digest of its options:
-//              a proxy in INFO, and the backup program in the name of its connections to the primaries.
+// Vocabulary   A *companion* is a proxy or the backup program. Each reports the digest of its
+//              options: a proxy in INFO, and the backup program in the name of its connections.
 // Threads      The caller's, which waits for the answers.
 // Failure      What does not answer is reported as such.
 #pragma once
