@@ -45,6 +45,8 @@ Link::Link(Loop& loop, const Address& to, const Login& login, Owner& owner, std:
     : loop_(loop), owner_(owner), greeting_(login.greeting()) {
   greeting_.insert(greeting_.end(), std::make_move_iterator(more.begin()),
                    std::make_move_iterator(more.end()));
+  if (!login.tool_name.empty() && login.client_name.empty())
+    naming_ = {"HELLO", std::to_string(login.protocol), "SETNAME", login.tool_name};
   limit_connecting(login.connect_timeout);
   connection_ = std::make_unique<Connection>(
       loop, to, static_cast<ConnectionHandler&>(*this),
@@ -203,10 +205,19 @@ void Link::on_greeted(const std::string& name, const resp::Value& reply) {
   if (--unanswered_ == 0) open();
 }
 
+// A server that turns the connection away says so in its first reply, which may be this one.
+void Link::give_tool_name() {
+  connection_->send(std::vector<Bytes>(naming_.begin(), naming_.end()), [this](const auto& reply) {
+    if (reply.text.starts_with(kTooManyClients) || reply.text.starts_with("DENIED"))
+      end(Error(is_refusal(reply.text) ? Errc::custom : Errc::closed, reply.text));
+  });
+}
+
 void Link::open() {
   DCHECK(!was_open_ && live == waiting_.size());
   loop_.cancel(std::exchange(deadline_, TimerId::none));
   is_open_ = was_open_ = true;
+  if (!naming_.empty()) give_tool_name();
   std::vector<Request*> waiting;
   waiting.swap(waiting_);
   live -= waiting.size();

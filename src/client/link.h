@@ -30,6 +30,9 @@ struct Login {
   bool has_empty_password = false;  // the empty password is sent like any other
   Duration connect_timeout = 2s;
   ReplyBound reply_bound{};
+  // The name by which servers recognise a tool (base/tools.h). Unlike `client_name`, which takes
+  // precedence, it needs no permission, and a server may refuse it.
+  std::string tool_name = {};
 
   // Returns the commands that a new connection sends first.
   std::vector<Words> greeting() const;
@@ -107,6 +110,7 @@ class Link final : private ConnectionHandler {
   void on_greeted(const std::string& name, const resp::Value& reply);
   void limit_connecting(Duration timeout);
   void open();
+  void give_tool_name();
   void end(const Error& cause);
   void set_mode(bool reads_replica);
   void set_caching(Caching caching);
@@ -118,6 +122,7 @@ class Link final : private ConnectionHandler {
   Loop& loop_;
   Owner& owner_;
   std::vector<Words> greeting_;
+  Words naming_;                // the command that gives the name of a tool, if there is one
   std::size_t unanswered_ = 0;  // greeting commands without a reply yet
   std::vector<Request*> waiting_;
   bool is_open_ = false, was_open_ = false, is_hung_up_ = false;

@@ -23,6 +23,7 @@
 #include "dispatch/invalidations.h"
 #include "dispatch/message_delivery.h"
 #include "dispatch/runner.h"
+#include "dispatch/tool_traffic.h"
 #include "dispatch/transactions.h"
 #include "dispatch/waiting.h"
 #include "dispatch/write_group.h"
@@ -63,8 +64,6 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
     (void)message_delivery_.serve_home(own);
     holds_.release(hold);
   }
-  // Any thread: `task` runs on this dispatcher's worker, inside the gate.
-  void post(Task task) { host_.post_inside(std::move(task)); }
 
   // Runs one command that is not a client's: of a link's stream. Its effects are not logged. The
   // error, if it had one, for the caller to judge; what does not replicate (by its spec's flags) is
@@ -165,6 +164,7 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   commands::Context& context() { return runner_.context(); }
   WorkerStats& stats() { return runner_.stats(); }
   const WorkerStats& stats() const { return runner_.stats(); }
+  ToolTraffic& tool_traffic() { return tool_traffic_; }
   MemoryAllowance& memory() { return memory_; }
   unsigned worker() const { return worker_; }
   // Of all commands until the next call.
@@ -248,6 +248,7 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   bool has_lease_ = true;       // Routes', when run() began
   bool is_redirected_ = false;  // what was judged last: Routes refused it
   bool in_block_ = false;       // of a link: what is applied is a part of something larger
+  ToolTraffic tool_traffic_{shared_.registry, runner_.stats(), runner_.context().counters};
 };
 
 }  // namespace banyan::dispatch

@@ -82,6 +82,7 @@ Result<> reset_statistics(Call& call) {
   for (const auto& worker : node.workers()) {
     worker->dispatcher().stats().reset();
     worker->dispatcher().context().counters = {};
+    worker->dispatcher().tool_traffic().reset();
     worker->traffic().reset();
   }
   node.metrics().reset();

@@ -13,12 +13,12 @@ namespace banyan::node {
 
 // The sums of the workers' statistics.
 struct NodeTotals {
-  std::uint64_t commands = 0, error_replies = 0;
+  std::uint64_t commands = 0, tool_commands = 0, error_replies = 0;
   std::uint64_t input_bytes = 0, output_bytes = 0, reads = 0, writes = 0;
   std::uint64_t turns = 0;
   std::uint64_t input_limit_disconnections = 0, output_limit_disconnections = 0;
   Ticks command_ticks = 0;
-  commands::KeyCounters keys;
+  commands::KeyCounters keys;  // without the lookups of tools
 };
 NodeTotals totals_of(Node& node);
 

@@ -16,7 +16,9 @@ NodeTotals totals_of(Node& node) {
     const dispatch::WorkerStats& stats = worker->dispatcher().stats();
     const TrafficCounters& traffic = worker->traffic();
     const commands::KeyCounters& keys = worker->dispatcher().context().counters;
+    const dispatch::ToolTraffic::Share tools = worker->dispatcher().tool_traffic().share();
     totals.commands += stats.commands;
+    totals.tool_commands += tools.commands;
     totals.error_replies += stats.error_replies;
     for (const dispatch::CommandStats& command : stats.by_command)
       totals.command_ticks += command.ticks;
@@ -27,8 +29,8 @@ NodeTotals totals_of(Node& node) {
     totals.turns += traffic.turns;
     totals.input_limit_disconnections += traffic.input_limit_disconnections;
     totals.output_limit_disconnections += traffic.output_limit_disconnections;
-    totals.keys.hits += keys.hits;
-    totals.keys.misses += keys.misses;
+    totals.keys.hits += keys.hits - tools.hits;
+    totals.keys.misses += keys.misses - tools.misses;
     totals.keys.expired += keys.expired;
     totals.keys.expired_fields += keys.expired_fields;
     totals.keys.evicted += keys.evicted;
@@ -182,7 +184,7 @@ std::string denial_lines(Node& node) {
 std::string stats_info(Node& node) {
   const NodeTotals totals = totals_of(node);
   return traffic_lines(node, totals) + keys_lines(node, totals) + loop_lines(node, totals) +
-         denial_lines(node);
+         fmt::format("tool_commands_processed:{}\r\n", totals.tool_commands) + denial_lines(node);
 }
 
 std::string command_stats_info(Node& node) {

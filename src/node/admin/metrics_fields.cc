@@ -98,6 +98,7 @@ constexpr MetricField kMetricFields[] = {
     // stats
     {"total_connections_received", "connections_received_total", kCounter},
     {"total_commands_processed", "commands_processed_total", kCounter},
+    {"tool_commands_processed", "tool_commands_processed_total", kCounter},
     {"total_net_input_bytes", "net_input_bytes_total", kCounter},
     {"total_net_output_bytes", "net_output_bytes_total", kCounter},
     {"total_net_repl_input_bytes", "net_repl_input_bytes_total", kCounter},

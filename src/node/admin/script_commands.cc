@@ -27,7 +27,7 @@ Result<> flush_scripts(Call& call) {
     return fail("SCRIPT FLUSH only support SYNC|ASYNC option");
   dispatcher_of(call).shared().script_cache.clear();
   for (dispatch::Dispatcher* const each : dispatcher_of(call).shared().dispatchers)
-    each->post([each] { each->scripts().free_flushed(); });
+    each->host().post_inside([each] { each->scripts().free_flushed(); });
   call.reply.ok();
   return {};
 }

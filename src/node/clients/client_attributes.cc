@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
+#include "base/tools.h"
+#include "dispatch/handlers.h"
 #include "node/clients/client_handlers.h"
 #include "node/node.h"
 
@@ -27,6 +29,15 @@ Result<bool> parse_switch(const Call& call) {
 }
 
 }  // namespace
+
+void name_client(Call& call, Bytes name) {
+  call.session.name = name;
+  if (!is_tool_name(name)) return;
+  const Result<ClientSession*> client = client_of(call);
+  if (!client) return;
+  (*client)->is_tool = true;
+  dispatch::dispatcher_of(call).tool_traffic().begin();  // for the rest of the pipeline
+}
 
 Result<> client_import_source(Call& call) {
   TRY(const bool is_on, parse_switch(call));
@@ -114,7 +125,7 @@ Result<> client_setinfo(Call& call) {
 
 Result<> client_setname(Call& call) {
   TRY_DO(check_client_name(call.arg(2)));
-  call.session.name = call.arg(2);
+  name_client(call, call.arg(2));
   call.reply.ok();
   return {};
 }

@@ -18,6 +18,9 @@ std::unexpected<Error> too_many_arguments(const commands::Call& call);
 
 // Whether a client may have this name.
 Result<> check_client_name(Bytes name);
+// Names the calling client. If that is the name of a tool, the connection is a tool's until it
+// ends.
+void name_client(commands::Call& call, Bytes name);
 
 // Closes all connections whose sessions are meant, but for that of the client `self`, which still
 // gets a reply: returns whether it is meant, too. Alone on the node; `by` is the caller's.

@@ -195,7 +195,11 @@ bool Connection::run_next(dispatch::Dispatcher& main) {
 
 dispatch::Dispatcher::Outcome Connection::run_with(dispatch::Dispatcher& dispatcher, Bytes input,
                                                    bool in_pending) {
+  if (session_.is_tool) [[unlikely]]
+    dispatcher.tool_traffic().begin();
   auto outcome = dispatcher.run(session_, parser_, worker_.limits().requests, input, output_);
+  if (session_.is_tool) [[unlikely]]
+    dispatcher.tool_traffic().end();
   CHECK(outcome.consumed <= input.size());
   blocked_ = outcome.blocked;
   paused_ = outcome.paused;

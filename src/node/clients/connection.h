@@ -43,6 +43,7 @@ struct ClientSession : commands::Session {
   std::uint64_t bytes_in = 0, bytes_out = 0;
   Instant unauthenticated_since{};  // only while it is one
   bool has_logged_in = false;       // or came when that was not needed
+  bool is_tool = false;             // it has given the name of one (base/tools.h)
   unsigned failed_logins = 0;
   // Counts the deferred replies of this client: only a reply to the last one is accepted.
   std::uint64_t deferrals = 0;

@@ -102,7 +102,7 @@ Result<> hello(Call& call) {
                 "NOAUTH HELLO must be called with the client already authenticated, otherwise the "
                 "HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client "
                 "and select the RESP protocol version at the same time");
-  if (options.name) client->name = *options.name;
+  if (options.name) name_client(call, *options.name);
   if (options.protocol) client->protocol = *options.protocol;
   // The reply is the first one in the new protocol.
   resp::ReplyWriter reply(call.reply.output(), client->protocol);

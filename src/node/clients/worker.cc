@@ -280,7 +280,7 @@ void Worker::resume_answered() {
 
 void Worker::run_on_main(std::uint64_t id) {
   dispatch::Dispatcher& main = *shared_.dispatchers.front();
-  main.post([this, id, &main] {
+  main.host().post_inside([this, id, &main] {
     main.serve_client_of(dispatcher_, [&] {
       Connection* connection = find(id);
       if (connection == nullptr || connection->is_closing()) return;

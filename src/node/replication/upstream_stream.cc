@@ -208,6 +208,8 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
     if (is("PING") && words.size() == 1) freshness_.on_sign(std::nullopt, worker_.loop().now());
     if (is("PING") && words.size() == 2) hear(words[1]);
     if (const Result<> applied = apply_now(words); !applied) return give_up(applied.error());
+    if (is("PUBLISH") && words.size() == 3 && words[1] == "__sentinel__:hello")
+      worker_.dispatcher().tool_traffic().count_replicated();
   }
   count_applied(words, size);
   if (!ack_requested) return true;

@@ -50,10 +50,13 @@ class Process {
 };
 
 Result<> Process::read_passwords(CommandLine& told) {
+  if (!told.servers) return {};
+  client::Login& login = told.servers->login;
+  login.tool_name = "banyan-backup";
   // banyan deploy looks for this name. Other users may lack the right to set one.
-  if (!told.options_digest.empty() && told.servers && told.servers->login.user == "banyan")
-    told.servers->login.client_name = "banyan-backup:" + told.options_digest;
-  return told.servers ? client::read_password_files(env_.files(), *told.servers) : Result<>();
+  if (!told.options_digest.empty() && login.user == "banyan")
+    login.client_name = "banyan-backup:" + told.options_digest;
+  return client::read_password_files(env_.files(), *told.servers);
 }
 
 Result<> Process::use_tls(const CommandLine& told) {

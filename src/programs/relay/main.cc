@@ -100,6 +100,8 @@ int main(int argc, char** argv) {
     fmt::print("{}", options::answer(relay::describe_program(), settings->request));
     return 0;
   }
+  settings->source.login.tool_name = "banyan-relay";
+  if (settings->target) settings->target->login.tool_name = "banyan-relay";
   Result<> read = client::read_password_files(files, settings->source);
   if (read && settings->target) read = client::read_password_files(files, *settings->target);
   if (!read) {

@@ -250,7 +250,7 @@ void Server::add_settings_hooks() {
     return replication_->quorum().change_voters(wanted.replication.voters);
   });
   config_.on_change({"active-peer", "active-home"}, [this](Settings&) -> Result<> {
-    main_worker().dispatcher().post([this] { active_site_.on_settings(); });
+    main_worker().dispatcher().host().post_inside([this] { active_site_.on_settings(); });
     return {};
   });
   // Last: no other hook can fail behind it, and the old passwords need not come back.
