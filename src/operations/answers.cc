@@ -88,6 +88,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"pubsub_channels", facts.channels},
                  {"uptime_in_seconds", facts.uptime_s},
                  {"total_commands_processed", facts.commands},
+                 {"tool_commands_processed", facts.tool_commands},
                  {"keyspace_hits", facts.hits},
                  {"keyspace_misses", facts.misses},
                  {"evicted_keys", facts.evictions},

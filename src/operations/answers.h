@@ -53,6 +53,7 @@ struct Facts {
   std::map<std::int64_t, std::int64_t> keys_by_database = {};
   // Since the server started.
   std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
+  std::int64_t tool_commands = -1;  // their share in `commands`; -1: the server does not report it
   // Why the server refuses reads or writes. Empty if it serves them, or does not report this.
   std::string reads_refusal = {}, writes_refusal = {};
   // In quorum mode: the server's name as a voter, the names of all voters, and whether the server

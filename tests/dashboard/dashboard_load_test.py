@@ -34,7 +34,10 @@ def test_the_history_survives_a_crash_and_a_damaged_line(nodes: Nodes):
     page.start()
     for range_s in (300, 3600, 86400, 604800):
         assert known_keys(page, range_s) == {7}, range_s
-    assert page.fetch("/api/history", body={"range_s": 604801})[0] == 400
+    for wrong in ({"range_s": 604801}, {"end": -1}, {"nodes": ["a:1"] * 33}):
+        assert page.fetch("/api/history", body=wrong)[0] == 400, wrong
+    for end in (3_600_000, 2**63 - 1):
+        assert set(page.post("/api/history", end=end)["keys"]) <= {None}, end
 
 
 def test_a_file_that_is_no_history_is_left_alone(nodes: Nodes):

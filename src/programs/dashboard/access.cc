@@ -10,6 +10,8 @@ namespace {
 
 using http::Status;
 
+constexpr Bytes kVoidLogin = "logged-out:logged-out";
+
 // `host` has a form such as "localhost:8080", "127.0.0.1" or "[::1]:8080".
 bool names_this_machine(Bytes host) {
   const std::size_t colon = host.rfind(':');
@@ -53,6 +55,11 @@ std::optional<Access::Admission> Access::admit(const http::Request& request, con
     return deny(Status::forbidden,
                 "Without a password, the page is served only as localhost or 127.0.0.1.\n");
   }
+  // A browser goes on sending the void login, which must not count as a wrong password.
+  const bool is_void = login_of(request.authorization) == kVoidLogin;
+  const bool logs_out = request.path == "/logged-out";
+  if (is_void && logs_out) return deny(Status::ok, "This browser has logged out.\n");
+  if (is_void || logs_out) return ask_for_login();
   const auto wrong = wrong_.find(from.host);
   if (wrong != wrong_.end() && wrong->second.until <= now) {
     wrong_.erase(wrong);

@@ -2,7 +2,9 @@
 //
 // Vocabulary   A *login* is the name and the password that a browser sends with each request. To
 //              *verify* a login is slow, so it is done in the background, one login at a time, and
-//              a right one is remembered.
+//              a right one is remembered. A browser cannot be told to forget a login, but it keeps
+//              only the last one that was accepted. To log out, the page therefore gives it the
+//              *void login*, which the path /logged-out accepts, and no other path.
 // Invariants   Without accounts, only requests whose Host header names this machine are answered,
 //              so a page of another site cannot read anything by DNS rebinding. A request that may
 //              change something must declare its body as JSON, which a page of another site cannot

@@ -59,9 +59,9 @@ Result<Value> read_body(Bytes text, std::span<const Field> fields) {
 }  // namespace
 
 std::span<const std::span<const Route>> route_tables() {
-  static const std::array tables = {state_routes(), operation_routes(), slot_routes(),
-                                    data_routes(),  node_routes(),      proxy_routes(),
-                                    group_routes(), load_routes(),      program_routes()};
+  static const std::array tables = {
+      state_routes(), operation_routes(), slot_routes(), data_routes(),    node_routes(),
+      proxy_routes(), group_routes(),     load_routes(), program_routes(), action_routes()};
   return tables;
 }
 
@@ -116,7 +116,12 @@ bool Call::record(Bytes action, json::Members more) const {
 bool run_api(ApiContext& context, const User& user, const http::Request& request,
              const Address& from, const http::Server::Answer& answer) {
   if (!request.path.starts_with("/api/")) return false;
-  Call call{.context = context, .user = user, .from = from.host, .body = {}, .answer = answer};
+  Call call{.context = context,
+            .user = user,
+            .from = from.host,
+            .body = {},
+            .answer = answer,
+            .login = std::string(request.authorization)};
   const Bytes method = request.method == "HEAD" ? Bytes("GET") : request.method;
   const Route* route = find_route(method, request.path);
   if (route == nullptr) {

@@ -26,6 +26,7 @@ struct Call {
   std::string from;  // the address of the browser
   resp::Value body;  // a map
   http::Server::Answer answer;
+  std::string login = {};  // the header Authorization, for calls that go to the leader
 
   const resp::Value* find(Bytes name) const;  // null: not given
   std::string text(Bytes name) const;         // empty: not given
@@ -70,6 +71,7 @@ std::span<const Route> load_routes();
 std::span<const Route> proxy_routes();
 std::span<const Route> group_routes();
 std::span<const Route> program_routes();
+std::span<const Route> action_routes();
 
 std::span<const std::span<const Route>> route_tables();
 std::string describe_api();  // in OpenAPI 3

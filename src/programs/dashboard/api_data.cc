@@ -10,6 +10,7 @@
 #include "json/reply.h"
 #include "json/utf8.h"
 #include "programs/dashboard/core/watched_change.h"
+#include "programs/dashboard/user_actions.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -189,14 +190,24 @@ Result<Edit> edit_in(const Call& call) {
   return change;
 }
 
-void edit(const Call& call) {
-  const Result<Edit> change = edit_in(call);
-  if (!change) return call.refuse(Status::bad_request, change.error().describe());
-  const std::optional<Home> home = home_for(call);
-  if (!home || !call.record("edit", {{"key", json::bytes(change->key)},
-                                     {"type", change->type},
-                                     {"db", home->server.database}}))
+// Returns a call that reports in Activity what has been done to the key that it names.
+Call reporting_for_key(const Call& call, const Home& home, Bytes deed) {
+  return reporting_success(call,
+                           {.text = fmt::format("{} in database {}", deed, home.server.database),
+                            .pattern = pattern_of_key(call.text("key"))});
+}
+
+void edit(const Call& request) {
+  const Result<Edit> change = edit_in(request);
+  if (!change) return request.refuse(Status::bad_request, change.error().describe());
+  const std::optional<Home> home = home_for(request);
+  if (!home || !request.record("edit", {{"key", json::bytes(change->key)},
+                                        {"type", change->type},
+                                        {"db", home->server.database}}))
     return;
+  const bool is_addition = !change->removes && change->version.empty();
+  const Bytes deed = change->removes ? "removed a value" : "overwrote a value";
+  const Call call = is_addition ? request : reporting_for_key(request, *home, deed);
   if (change->type == "string" && std::ssize(change->value) > kComparedBytesMax)
     return edit_long_string(call, *home, *change);
   ask_home(call, *home, change_element(*home, *change),
@@ -225,9 +236,10 @@ SeenKey seen_key_in(const Call& call) {
   return seen;
 }
 
-void delete_one_key(const Call& call) {
-  const std::optional<Home> home = record_change(call, "delete");
+void delete_one_key(const Call& request) {
+  const std::optional<Home> home = record_change(request, "delete");
   if (!home) return;
+  const Call call = reporting_for_key(request, *home, "deleted a key");
   client::Words change = delete_key(*home, seen_key_in(call));
   const std::string version = call.text("version");
   if (version.empty()) return ask_home(call, *home, std::move(change), refuse_unless_done);
@@ -250,7 +262,8 @@ void set_expiry(const Call& call) {
   if (ttl_ms < -1 || ttl_ms == 0)
     return call.refuse(Status::bad_request, "'ttl_ms' must be positive, or -1 for none");
   if (const std::optional<Home> home = record_change(call, "expire"))
-    ask_home(call, *home, expire_key(*home, seen_key_in(call), ttl_ms), refuse_unless_done);
+    ask_home(ttl_ms < 0 ? call : reporting_for_key(call, *home, "set a key to expire"), *home,
+             expire_key(*home, seen_key_in(call), ttl_ms), refuse_unless_done);
 }
 
 // ---- Consumer groups.

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "programs/dashboard/api_data.h"
+#include "programs/dashboard/user_actions.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -254,14 +255,22 @@ void confirm_deletion(const Call& call) {
                                      {"keys", status.keys},
                                      {"bytes", status.bytes}}))
     return;
-  deletion->start([&audit = call.context.audit, user = call.user.name,
-                   from = call.from](const PrefixDeletion::Status& ended) {
-    (void)audit.write(user, from, "deletion ended",
-                      {{"deletion", ended.number},
-                       {"state", name_of(ended.state)},
-                       {"deleted", ended.deleted},
-                       {"missing", ended.missing},
-                       {"error", ended.error}});
+  // It is reported at once, because the dashboard may not live to see its end.
+  const std::string keys = fmt::format("{} key{}", status.keys, status.keys == 1 ? "" : "s");
+  report_action(call, {.text = fmt::format("began to delete {} by prefix in database {}", keys,
+                                           status.database),
+                       .pattern = pattern_of_prefix(status.prefix)});
+  deletion->start([call, keys](const PrefixDeletion::Status& ended) {
+    if (ended.state != PrefixDeletion::State::done)
+      report_action(call, {.text = fmt::format("deleted only {} of {}, because the deletion {}",
+                                               ended.deleted, keys, name_of(ended.state)),
+                           .changes_data = false});
+    (void)call.context.audit.write(call.user.name, call.from, "deletion ended",
+                                   {{"deletion", ended.number},
+                                    {"state", name_of(ended.state)},
+                                    {"deleted", ended.deleted},
+                                    {"missing", ended.missing},
+                                    {"error", ended.error}});
   });
   reply_with_deletion(call, status);
 }

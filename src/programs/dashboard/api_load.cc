@@ -12,7 +12,7 @@ namespace {
 using resp::Value;
 using RepliesByAddress = std::map<std::string, Value>;
 
-constexpr std::size_t kSlowShown = 128, kHotKeysShown = 20;
+constexpr std::size_t kSlowShown = 128, kHotKeysShown = 20, kLinesMax = 32;
 constexpr std::chrono::seconds kHotKeysTime = 3s;
 
 // Sends all orders at once, so that a silent node does not delay the others. A failure to reach a
@@ -55,7 +55,18 @@ void show_history(const Call& call) {
   if (range_s < 1 || range_s > History::kRangeMax / 1000)
     return call.refuse(http::Status::bad_request,
                        fmt::format("'range_s' must be from 1 to {}", History::kRangeMax / 1000));
-  call.reply_document(call.context.board.history().write(call.text("node"), range_s * 1000));
+  std::optional<UnixMs> end;
+  if (call.find("end") != nullptr) end = call.number("end", 0);
+  if (end && *end < range_s * 1000)
+    return call.refuse(http::Status::bad_request, "'end' must be a Unix time in milliseconds");
+  History::Names others;
+  if (const Value* const nodes = call.find("nodes"))
+    for (const Value& each : nodes->items) others.push_back(each.text);
+  if (others.size() > kLinesMax)
+    return call.refuse(http::Status::bad_request,
+                       fmt::format("'nodes' can have at most {} addresses", kLinesMax));
+  call.reply_document(
+      call.context.board.history().write(call.text("node"), range_s * 1000, end, others));
 }
 
 void show_recent_latency(const Call& call) {
@@ -202,11 +213,13 @@ constexpr Field kOneOrAll = {"node", Field::Type::text, false,
 constexpr Field kLatencyFields[] = {kOneOrAll};
 constexpr Field kHistoryFields[] = {
     kOneOrAll,
-    {"range_s", Field::Type::number, false, "Up to seven days. The default is an hour."}};
+    {"range_s", Field::Type::number, false, "Up to seven days. The default is an hour."},
+    {"end", Field::Type::number, false, "Unix time in milliseconds. The default is now."},
+    {"nodes", Field::Type::texts, false, "Up to 32 addresses, whose own samples are added."}};
 
 constexpr Route kLoadRoutes[] = {
-    {"POST", "/api/history", Role::look, "Returns the load during a time range that ends now.",
-     kHistoryFields, show_history},
+    {"POST", "/api/history", Role::look, "Returns the load during a time range.", kHistoryFields,
+     show_history},
     {"POST", "/api/latency", Role::look,
      "Returns the latency of commands in the last five seconds.", kLatencyFields,
      show_recent_latency},

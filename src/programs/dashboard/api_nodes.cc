@@ -11,6 +11,7 @@
 #include "json/reply.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/element.h"
+#include "programs/dashboard/user_actions.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -219,6 +220,23 @@ bool record_command(const Call& call, const client::CommandFacts& facts,
                      {{"node", node}, {"command", facts.name}, {"key", json::bytes(words[key])}});
 }
 
+// Returns a call that reports the command in Activity, unless it changes nothing.
+Call reporting_command(const Call& call, const client::CommandFacts& facts, Role role,
+                       std::span<const Bytes> words) {
+  if (facts.is_readonly || weight_of(facts, role) == 0) return call;
+  std::vector<std::size_t> keys;
+  if (has_right_arity(facts, words.size())) find_keys(facts, words, keys);
+  constexpr Bytes kOnAllKeys[] = {"flush", "swapdb", "eval", "fcall"};
+  const bool is_broad =
+      std::ranges::any_of(kOnAllKeys, [&](Bytes name) { return facts.name.starts_with(name); });
+  std::string name = upper(facts.name);
+  std::ranges::replace(name, '|', ' ');
+  return reporting_success(
+      call, {.text = fmt::format("ran {} on {} in the console", name, call.text("node")),
+             .pattern = keys.size() == 1 && !is_broad ? pattern_of_key(words[keys[0]]) : "",
+             .changes_data = is_broad || !keys.empty()});
+}
+
 void run_command(const Call& call) {
   client::Words words;
   for (const Value& word : call.find("words")->items) words.push_back(word.text);
@@ -236,9 +254,10 @@ void run_command(const Call& call) {
   if (const Result<> placed = check_slots(call, *facts, views); !placed)
     return call.refuse(Status::conflict, placed.error().describe());
   if (!facts->is_readonly && !record_command(call, *facts, views)) return;
-  ask_node(call, words, [](json::Writer& out, const Value& reply) {
-    out.object({{"reply", resp::to_text(reply)}});
-  });
+  ask_node(reporting_command(call, *facts, role, views), words,
+           [](json::Writer& out, const Value& reply) {
+             out.object({{"reply", resp::to_text(reply)}});
+           });
 }
 
 constexpr Field kNode[] = {{"node", Type::text, true, "The address of the node."}};

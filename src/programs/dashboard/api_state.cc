@@ -18,6 +18,12 @@ void show_user(const Call& call) {
   call.reply({{"name", call.user.name}, {"role", name_of(call.user.role)}});
 }
 
+// A logout must be possible even if the audit log cannot be written.
+void log_out(const Call& call) {
+  (void)call.context.audit.write(call.user.name, call.from, "log out", {});
+  call.reply({});
+}
+
 void show_store(const Call& call) {
   const Store& store = call.context.store;
   const Store::PastTrouble last = store.last_trouble();
@@ -58,7 +64,9 @@ constexpr Route kStateRoutes[] = {
      Role::look,
      "Returns the recent events of the deployment.",
      {},
-     [](const Call& call) { call.reply_document(call.context.board.activity()); }},
+     [](const Call& call) {
+       call.reply_document(call.context.board.activity(call.user.role >= Role::read));
+     }},
     {"GET",
      "/api/events",
      Role::look,
@@ -85,6 +93,12 @@ constexpr Route kStateRoutes[] = {
      "Returns the name and the role of the current user.",
      {},
      show_user},
+    {"POST",
+     "/api/logout",
+     Role::look,
+     "Writes to the audit log that the current user logs out.",
+     {},
+     log_out},
     {"POST",
      "/api/alerts/test",
      Role::operate,

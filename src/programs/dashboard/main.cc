@@ -106,6 +106,7 @@ Result<int> serve(CommandLine config) {
   env.set_http_client_factory(curl::make_client);
   TRY_DO(client::read_password_files(env.files(), config.servers));
   TRY(std::vector<std::uint32_t> owners, import_servers(env.files(), config));
+  config.servers.login.tool_name = "banyan-dashboard";
   TRY_DO(read_certificates(env, config));
   TRY(Audit audit, Audit::open(env, config.audit_file));
   TRY(Access::Settings logins, set_up_logins(env, config, audit, log_line));

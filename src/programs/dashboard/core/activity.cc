@@ -15,20 +15,22 @@ std::string length_text(UnixMs length) {
 
 }  // namespace
 
-void Activity::add(UnixMs time, std::string text) {
+void Activity::add(Entry entry) {
   DCHECK(entries_.size() <= kEntriesMax &&
          (entries_.empty() || entries_.back().number == last_number_));
   if (entries_.size() == kEntriesMax) entries_.pop_front();
-  entries_.push_back({.number = ++last_number_, .time = time, .text = std::move(text)});
+  entry.number = ++last_number_;
+  entries_.push_back(std::move(entry));
 }
 
 std::size_t Activity::look(const Survey& survey, UnixMs now) {
   const std::uint64_t before = last_number_;
+  for (Entry& entry : std::exchange(reported_, {})) add(std::move(entry));
   for (const auto& [address, node] : survey.nodes()) look_at_node(address, node, now);
   std::erase_if(nodes_, [&](const auto& entry) { return !survey.nodes().contains(entry.first); });
   std::erase_if(leads_, [&](const auto& entry) { return !survey.groups().contains(entry.first); });
   for (const auto& [number, group] : survey.groups()) look_at_group(number, group, survey, now);
-  return last_number_ - before;
+  return std::min<std::size_t>(last_number_ - before, entries_.size());
 }
 
 void Activity::restore(std::deque<Entry> older) {

@@ -1,8 +1,8 @@
 // Activity: the timed events of a deployment, such as new primaries and nodes that stopped
-// answering, came back or joined.
+// answering, came back or joined, and what users have deleted or overwritten.
 //
 // Invariants   The state that is found at startup produces no events. There are at most kEntriesMax
-//              entries, with the newest last.
+//              entries, with the newest last. No text names a key, because every role may read it.
 // Threads      None.
 #pragma once
 
@@ -22,7 +22,14 @@ class Activity {
     std::uint64_t number;
     UnixMs time;
     std::string text;
+    // These belong to the action of a user.
+    std::string user = {};
+    UnixMs restore_time = 0;   // a time before it changed any data; 0: it does not change data
+    std::string pattern = {};  // matches the keys that it concerned; empty if they are not known
   };
+
+  // The next look() adds the entry, and gives it its number.
+  void report(Entry entry) { reported_.push_back(std::move(entry)); }
 
   // Compares the survey with what it was before. Returns how many entries are new.
   std::size_t look(const Survey& survey, UnixMs now);
@@ -44,11 +51,13 @@ class Activity {
     std::string run_id;
   };
 
-  void add(UnixMs time, std::string text);
+  void add(Entry entry);
+  void add(UnixMs time, std::string text) { add({0, time, std::move(text)}); }
   void look_at_node(const std::string& address, const Node& node, UnixMs now);
   void look_at_group(std::size_t number, const Group& group, const Survey& survey, UnixMs now);
 
   std::deque<Entry> entries_;
+  std::vector<Entry> reported_;
   std::uint64_t last_number_ = 0;
   std::map<std::string, Before> nodes_;
   std::map<std::size_t, Lead> leads_;

@@ -100,8 +100,13 @@ void write_group(json::Writer& out, const Group& group, const Activity::Lead& le
               {"slots", json::list(group.slots, write_range)}});
 }
 
-void write_entry(json::Writer& out, const Activity::Entry& entry) {
-  out.object({{"number", entry.number}, {"time", entry.time}, {"text", entry.text}});
+void write_entry(json::Writer& out, const Activity::Entry& entry, bool shows_keys = false) {
+  out.begin_object();
+  out.members({{"number", entry.number}, {"time", entry.time}, {"text", entry.text}});
+  if (!entry.user.empty()) out.member("user", entry.user);
+  if (entry.restore_time != 0) out.member("restore_time", entry.restore_time);
+  if (shows_keys && !entry.pattern.empty()) out.member("pattern", entry.pattern);
+  out.end_object();
 }
 
 // The limit of the memory is 0 unless all primaries have one.
@@ -219,8 +224,11 @@ std::string Board::deployment() const {
   return summary_.write({{"nodes", json::list(nodes_, write_known)}});
 }
 
-std::string Board::activity() const {
-  return json::write(json::list(activity_.entries(), write_entry));
+std::string Board::activity(bool shows_keys) const {
+  const auto write = [shows_keys](json::Writer& out, const Activity::Entry& entry) {
+    write_entry(out, entry, shows_keys);
+  };
+  return json::write(json::list(activity_.entries(), write));
 }
 
 std::string Board::whole() const {

@@ -43,7 +43,8 @@ class Board {
   std::string refresh(UnixMs now);
 
   std::string deployment() const;
-  std::string activity() const;
+  // Only users who may read data get the patterns of the keys.
+  std::string activity(bool shows_keys = false) const;
   // Returns the events for a browser that has just connected.
   std::string whole() const;
 

@@ -14,6 +14,17 @@ std::optional<double> percent_of(double part, double whole) {
   return whole > 0 ? std::optional(100 * part / whole) : std::nullopt;
 }
 
+// Each Sentinel publishes to a server every two seconds. A replica also applies what its primary
+// gets, so a window of five seconds has up to six messages of one Sentinel.
+void estimate_requests(const std::optional<Latencies::Rates>& rates, std::int64_t sentinels,
+                       Load& load) {
+  load[Measure::tool_requests].reset();
+  if (!rates) return;
+  const double hellos = std::min(rates->publish, 1.4 * static_cast<double>(sentinels));
+  load[Measure::requests] = std::round(std::max(rates->others - hellos, 0.0));
+  load[Measure::tool_requests] = std::round(rates->housekeeping + hellos);
+}
+
 }  // namespace
 
 void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
@@ -22,15 +33,17 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
   const Counters before = std::exchange(counters, {.run_id = facts.run_id,
                                                    .time = node.heard,
                                                    .commands = facts.commands,
+                                                   .tool_commands = facts.tool_commands,
                                                    .cpu_ms = facts.cpu_ms,
                                                    .hits = facts.hits,
                                                    .misses = facts.misses,
                                                    .evictions = facts.evictions});
-  // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate is used then.
+  // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate of its
+  // requests includes those of tools, so it is used only if nothing better can follow.
   if (before.time == 0 || before.time > node.heard || before.run_id != facts.run_id ||
       before.commands > facts.commands) {
     load = {};
-    load[Measure::requests] = as_figure(facts.requests);
+    if (facts.tool_commands < 0) load[Measure::requests] = as_figure(facts.requests);
     return;
   }
   const auto rate = [&](std::int64_t Counters::*counter) {
@@ -40,7 +53,9 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
   };
   counters.hits_per_s = rate(&Counters::hits);
   counters.lookups_per_s = counters.hits_per_s + rate(&Counters::misses);
-  load[Measure::requests] = std::round(rate(&Counters::commands));
+  const double tools = rate(&Counters::tool_commands);
+  load[Measure::requests] = std::round(std::max(rate(&Counters::commands) - tools, 0.0));
+  if (facts.tool_commands >= 0) load[Measure::tool_requests] = std::round(tools);
   load[Measure::cpu] = rate(&Counters::cpu_ms) / 10;
   load[Measure::evictions] = rate(&Counters::evictions);
   load[Measure::hits] = percent_of(counters.hits_per_s, counters.lookups_per_s);
@@ -50,10 +65,13 @@ void Figures::look(const Survey& survey, const Latencies& latencies) {
   const auto is_gone = [&](const auto& entry) { return !survey.nodes().contains(entry.first); };
   std::erase_if(counters_, is_gone);
   std::erase_if(loads_, is_gone);
+  const auto sentinels = std::ranges::count_if(
+      survey.nodes(), [](const auto& entry) { return entry.second.is_sentinel; });
   for (const auto& [address, node] : survey.nodes()) {
     Load& load = loads_[address];
     if (node.heard == 0) continue;
     take_rates(node, counters_[address], load);
+    if (node.facts.tool_commands < 0) estimate_requests(latencies.rates(address), sentinels, load);
     load[Measure::memory] = as_figure(node.facts.memory);
     load[Measure::keys] = as_figure(node.facts.keys);
     load[Measure::clients] = as_figure(node.facts.clients);
@@ -73,8 +91,8 @@ void Figures::add_up(const Survey& survey) {
   for (const auto& [address, node] : survey.nodes()) {
     if (node.is_sentinel || node.heard == 0 || node.state == Node::State::down) continue;
     const Load& load = loads_.at(address);
-    for (const Measure measure : {Measure::requests, Measure::clients, Measure::evictions,
-                                  Measure::memory, Measure::keys}) {
+    for (const Measure measure : {Measure::requests, Measure::tool_requests, Measure::clients,
+                                  Measure::evictions, Measure::memory, Measure::keys}) {
       const std::optional<double> value = load[measure];
       const bool is_copy =
           node.facts.is_replica && (measure == Measure::memory || measure == Measure::keys);

@@ -3,7 +3,8 @@
 //
 // Invariants   A figure that is not known is absent, never 0. Rates are the difference between the
 //              last two replies to INFO. In the total of all nodes, memory and keys are those of
-//              the primaries, and the CPU and the lag are those of the worst node.
+//              the primaries, and the CPU and the lag are those of the worst node. If a server does
+//              not count the requests of tools, they are estimated from its Latencies.
 // Threads      None.
 #pragma once
 
@@ -29,11 +30,13 @@ enum class Measure : std::uint8_t {
   evictions,
   keys,
   clients,
-  lag
+  lag,
+  tool_requests  // `requests` has only those of applications
 };
 inline constexpr std::array kMeasureNames = {
-    "requests_per_s", "memory_bytes",    "behind_bytes", "cpu_percent", "p99_us",
-    "hit_percent",    "evictions_per_s", "keys",         "clients",     "lag_ms"};
+    "requests_per_s", "memory_bytes", "behind_bytes",       "cpu_percent",
+    "p99_us",         "hit_percent",  "evictions_per_s",    "keys",
+    "clients",        "lag_ms",       "tool_requests_per_s"};
 
 struct Load {
   std::array<std::optional<double>, kMeasureNames.size()> values = {};
@@ -59,7 +62,7 @@ class Figures {
   struct Counters {
     std::string run_id;
     UnixMs time = 0;
-    std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
+    std::int64_t commands = 0, tool_commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
     double hits_per_s = 0, lookups_per_s = 0;
   };
 

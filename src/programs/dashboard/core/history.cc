@@ -145,18 +145,38 @@ Sample History::sample_at(std::size_t tier, UnixMs time, const std::string& addr
   return open.result();
 }
 
-std::string History::write(const std::string& address, UnixMs range) const {
-  CHECK(range > 0 && range <= kRangeMax);
+std::string History::write(const std::string& address, UnixMs range, std::optional<UnixMs> end,
+                           const Names& others) const {
+  CHECK(range > 0 && range <= kRangeMax && end.value_or(0) >= 0);
+  // The finest tier that reaches back to the start of the range.
+  const UnixMs from = end.value_or(last_look_) - range;
   std::size_t tier = 0;
-  while (kTiers.at(tier).step * static_cast<UnixMs>(kTiers.at(tier).rows_max) < range) ++tier;
-  const UnixMs step = kTiers.at(tier).step, end = last_look_ - last_look_ % step;
-  std::vector<Sample> samples;
-  for (UnixMs time = end - (range - 1) / step * step; time <= end; time += step)
-    samples.push_back(sample_at(tier, time, address));
+  while (tier + 1 < kTiers.size() &&
+         kTiers.at(tier).step * static_cast<UnixMs>(kTiers.at(tier).rows_max) < last_look_ - from)
+    ++tier;
+  const UnixMs step = kTiers.at(tier).step;
+  // A range with an end gets the samples on both sides of it, so that its lines reach its edges.
+  const UnixMs until =
+      end ? std::min(std::min(*end, last_look_) + step - 1, last_look_) : last_look_;
+  const UnixMs last = until - until % step;
+  const UnixMs first = end ? from - from % step : last - (range - 1) / step * step;
+  const auto write_node = [&](json::Writer& out, const std::string& node) {
+    std::vector<Sample> samples;
+    for (UnixMs time = first; time <= last; time += step)
+      samples.push_back(sample_at(tier, time, node));
+    write_series(out, samples, kMeasureNames.size(), false);
+  };
+  const auto write_other = [&](json::Writer& out, const std::string& node) {
+    out.begin_object();
+    out.member("address", node);
+    write_node(out, node);
+    out.end_object();
+  };
   return json::write([&](json::Writer& out) {
     out.begin_object();
-    out.members({{"end", end}, {"step_ms", step}});
-    write_series(out, samples, kMeasureNames.size(), false);
+    out.members({{"end", last}, {"step_ms", step}});
+    write_node(out, address);
+    if (!others.empty()) out.member("nodes", json::list(others, write_other));
     out.end_object();
   });
 }

@@ -5,7 +5,7 @@
 //              further back. A row has the mean of the finer rows, but their maximum for latency
 //              and lag, so that a short peak stays visible.
 // Invariants   The times of a tier's rows increase. What was not known stays unknown, never 0. A
-//              row never changes, so another thread may read it. A node takes at most 80 KB.
+//              row never changes, so another thread may read it. A node takes at most 90 KB.
 // Threads      None. The time comes with look().
 #pragma once
 
@@ -41,8 +41,10 @@ class History {
 
   void look(const Survey& survey, const Figures& figures, UnixMs now);  // once a second
 
-  // The document of /api/history. An empty address stands for all nodes together.
-  std::string write(const std::string& address, UnixMs range) const;
+  // The document of /api/history. An empty address stands for all nodes together. The range ends at
+  // `end`, or else now. Each of `others` gets samples of its own, in the member "nodes".
+  std::string write(const std::string& address, UnixMs range, std::optional<UnixMs> end = {},
+                    const Names& others = {}) const;
   // The document of /api/load: the completed steps of ten seconds in the last hour.
   std::string write_last_hour(const std::string& address) const;
 

@@ -87,6 +87,21 @@ TEST_F(DashboardHistory, longer_ranges_have_the_means_of_longer_steps) {
   EXPECT_EQ(series(all.board().history().write_last_hour(""), "requests_per_s").size(), 360);
 }
 
+TEST_F(DashboardHistory, a_range_in_the_past_has_the_finest_steps_that_are_left_of_it) {
+  pass(599, 10);  // until a multiple of ten seconds
+  pass(40, 200);
+  const UnixMs end = all.now() - 10'000;
+  const auto fixed = [&] { return all.board().history().write("", 20'000, end, {"a:1", "b:1"}); };
+  EXPECT_EQ(series(fixed(), "requests_per_s"), std::vector<std::int64_t>(21, 200));
+  pass(600, 10);
+  EXPECT_EQ(series(fixed(), "requests_per_s"), std::vector<std::int64_t>(4, 200));
+  const resp::Value nodes = json::member(*json::read(fixed()), "nodes");
+  ASSERT_EQ(nodes.items.size(), 2U);
+  EXPECT_EQ(json::member(nodes.items[0], "requests_per_s").items.at(1).integer, 200);
+  EXPECT_EQ(json::member(nodes.items[1], "address").text, "b:1");
+  EXPECT_TRUE(json::member(nodes.items[1], "requests_per_s").items.at(1).is_null());
+}
+
 TEST_F(DashboardHistory, stored_rows_give_the_same_charts_after_a_restart) {
   pass(400);
   Watching next("redis://a:1");

@@ -5,18 +5,12 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/tools.h"
 #include "json/writer.h"
 #include "programs/dashboard/core/rounded.h"
 
 namespace banyan::dashboard {
 namespace {
-
-bool is_monitoring(Bytes command) {
-  constexpr Bytes kNames[] = {"info",     "latency", "slowlog", "cluster", "config", "client",
-                              "replconf", "psync",   "sync",    "hello",   "auth",   "ping",
-                              "hotkeys",  "role",    "command", "memory"};
-  return std::ranges::count(kNames, command.substr(0, command.find('|'))) > 0;
-}
 
 // A limit that keeps sums from overflowing, whatever a server reports.
 std::int64_t plausible(std::int64_t count) {
@@ -86,7 +80,7 @@ void Latencies::on_report(const std::string& address, const resp::Value& stats,
       if (const auto before = last.totals.find(name); before != last.totals.end())
         recent.add(before->second, -1);
       if (recent.calls == 0) continue;
-      if (!is_monitoring(name)) next.of_clients.add(recent);
+      if (!is_housekeeping(name)) next.of_clients.add(recent);
       next.recent[name] = recent;
     }
   }
@@ -98,6 +92,21 @@ void Latencies::forget_silent(const Survey& survey) {
     const auto node = survey.nodes().find(entry.first);
     return node == survey.nodes().end() || !node->second.is_up();
   });
+}
+
+std::optional<Latencies::Rates> Latencies::rates(const std::string& address) const {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return std::nullopt;
+  const Reports& reports = found->second;
+  if (reports.window_ms == 0 || !reports.error.empty()) return std::nullopt;
+  Rates rates;
+  for (const auto& [name, usage] : reports.recent) {
+    const double rate =
+        static_cast<double>(usage.calls) * 1000 / static_cast<double>(reports.window_ms);
+    (is_housekeeping(name) ? rates.housekeeping : rates.others) += rate;
+    if (name == "publish") rates.publish = rate;
+  }
+  return rates;
 }
 
 std::optional<double> Latencies::p99_us(const std::string& address) const {

@@ -3,8 +3,8 @@
 // Servers report totals since their start, which hide the present. This class therefore keeps the
 // difference between the last two reports of each node.
 //
-// Invariants   The percentile of a node, or of all nodes, leaves out the commands with which
-//              servers are monitored and replicated. A percentile is interpolated within a bucket
+// Invariants   The percentile of a node, or of all nodes, leaves out the housekeeping commands
+//              (base/tools.h). A percentile is interpolated within a bucket
 //              of the server's histogram, and each bucket is twice as wide as the one before it.
 // Threads      None. The time comes with each call.
 // Failure      A node that refuses the commands has no figures, and write() lists its error.
@@ -28,6 +28,13 @@ class Latencies {
                  const resp::Value& histograms, UnixMs now);
   // Forgets the nodes that do not answer, or that are gone.
   void forget_silent(const Survey& survey);
+
+  // Calls per second between the last two reports. `publish` is a part of `others`.
+  struct Rates {
+    double housekeeping = 0, others = 0, publish = 0;
+  };
+  // Returns nothing unless the node reports regularly.
+  std::optional<Rates> rates(const std::string& address) const;
 
   // In these two, an empty address stands for all nodes together.
   std::optional<double> p99_us(const std::string& address) const;

@@ -38,11 +38,36 @@ std::deque<Activity::Entry> read_activity(const Records& records) {
     if (const auto record = json::read(each->second))
       entries.push_back({.number = 0,
                          .time = json::member(*record, "time").integer,
-                         .text = json::member(*record, "text").text});
+                         .text = json::member(*record, "text").text,
+                         .user = json::member(*record, "user").text,
+                         .restore_time = json::member(*record, "restore_time").integer,
+                         .pattern = json::member(*record, "pattern").text});
   return entries;
 }
 
+std::string write_record(const Activity::Entry& entry) {
+  if (entry.user.empty()) return json::write_object({{"time", entry.time}, {"text", entry.text}});
+  return json::write_object({{"time", entry.time},
+                             {"text", entry.text},
+                             {"user", entry.user},
+                             {"restore_time", entry.restore_time},
+                             {"pattern", entry.pattern}});
+}
+
 }  // namespace
+
+// Every dashboard sees the events of the nodes itself, but not what users do at the others.
+void Keeper::follow_actions() {
+  const UnixMs before = followed_;
+  for (Activity::Entry& stored : read_activity(store_.records())) {
+    if (stored.user.empty() || stored.time <= before) continue;
+    followed_ = std::max(followed_, stored.time);
+    const bool is_known = std::ranges::any_of(activity_.entries(), [&](const auto& each) {
+      return each.time == stored.time && each.text == stored.text;
+    });
+    if (!is_known) activity_.report(std::move(stored));
+  }
+}
 
 void Keeper::refresh() {
   const bool is_first = !std::exchange(has_restored_, true);
@@ -54,7 +79,10 @@ void Keeper::refresh() {
   }
   if (has_led && leads) return;
   std::deque<Jobs::Job> jobs = read_jobs(store_.records());
-  if (!leads) return jobs_.follow(std::move(jobs));
+  if (!leads) {
+    follow_actions();
+    return jobs_.follow(std::move(jobs));
+  }
   jobs_.take_up(std::move(jobs));
   // Events that happened while there was no leader are persisted too, except for those that the
   // previous leader has already stored.
@@ -85,8 +113,8 @@ void Keeper::keep_activity() {
   std::vector<Store::Change> changes;
   for (const Activity::Entry& entry : activity_.entries())
     if (entry.number > kept_)
-      changes.push_back({fmt::format("{}{}-{}", kActivity, entry.time, entry.number),
-                         json::write_object({{"time", entry.time}, {"text", entry.text}})});
+      changes.push_back(
+          {fmt::format("{}{}-{}", kActivity, entry.time, entry.number), write_record(entry)});
   if (changes.empty()) return;
   const std::uint64_t before = std::exchange(kept_, activity_.entries().back().number);
   const auto stored = find_entries(store_.records());

@@ -25,12 +25,15 @@ class Keeper {
   void keep_activity();  // persists the new entries
 
  private:
+  void follow_actions();
+
   Store& store_;
   Jobs& jobs_;
   Activity& activity_;
   const std::function<void()> on_restored_;
   bool has_restored_ = false, was_leading_ = false;
   std::uint64_t kept_ = 0;  // the last entry of `activity_` that is in the Store
+  UnixMs followed_ = 0;     // the time of the last stored action that follow_actions() has seen
 };
 
 }  // namespace banyan::dashboard
