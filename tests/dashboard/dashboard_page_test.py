@@ -54,3 +54,25 @@ def test_a_page_that_was_opened_early_follows_the_groups_in_a_browser(nodes: Nod
 
 
 test_a_page_that_was_opened_early_follows_the_groups_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
+def test_zoom_lines_problems_and_a_phone_in_a_browser(nodes: Nodes):
+    use_browser(start_dashboard(nodes, url_of(nodes.banyan())), "zoom")
+
+
+test_zoom_lines_problems_and_a_phone_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
+def test_a_logout_ends_the_access_of_a_browser(nodes: Nodes):
+    users, audit = nodes.folder / "users", nodes.folder / "audit"
+    users.write_text("ann operate secret\n")
+    page = start_dashboard(nodes, url_of(nodes.banyan()), "--users-file", str(users),
+                           "--audit-file", str(audit))
+    use_browser(page, "logout")
+    assert '"user":"ann","from":"127.0.0.1","action":"log out"' in audit.read_text()
+    for _ in range(12):
+        assert page.fetch("/api/user", "logged-out", "logged-out")[0] == 401
+    assert page.fetch("/api/user", "secret", "ann")[0] == 200, "the address is not locked"
+
+
+test_a_logout_ends_the_access_of_a_browser.limit_s = BROWSER_LIMIT_S

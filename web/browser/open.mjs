@@ -31,7 +31,7 @@ async function answer(call, reply) {
   await call.fulfill({ status: isRefused ? 502 : 200, json });
 }
 
-export async function browse(use) {
+export async function browse(use, timezoneId = undefined) {
   const browser = await chromium.launch({
     executablePath: "/usr/bin/chromium-headless-shell",
     // It speaks to the dashboard alone.
@@ -43,6 +43,7 @@ export async function browse(use) {
       baseURL: url,
       httpCredentials: username ? { username, password } : undefined,
       colorScheme,
+      timezoneId,
       viewport: { width, height },
     });
     const { replies = {}, ...events } = told ?? {};
@@ -69,7 +70,7 @@ export async function browse(use) {
     assert.deepEqual(text, [], name);
   };
   try {
-    await use(open, shot);
+    await use(open, shot, browser, url);
   } finally {
     await browser.close();
   }

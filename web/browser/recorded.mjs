@@ -35,7 +35,7 @@ function totalsOf(nodes) {
     requests_per_s: sum(nodes, "requests_per_s"), clients: sum(nodes, "clients"),
     memory_bytes: sum(primaries, "memory_bytes"), keys: sum(primaries, "keys"),
     memory_max_bytes: sum(primaries, "memory_max_bytes"), p99_us: most("p99_us"),
-    hit_percent: 96.2, evictions_per_s: 0, lag_ms: most("lag_ms") || null,
+    tool_requests_per_s: 105, hit_percent: 96.2, evictions_per_s: 0, lag_ms: most("lag_ms") || null,
     cpu_percent: most("cpu_percent"),
   };
 }
@@ -68,8 +68,11 @@ export function makeState(headline, groups, nodes, more = {}) {
     alerts: [], ...more,
   };
   const replies = {
-    "/api/history": ({ range_s, node }) =>
-      makeHistory(nodes.find((each) => each.address === node) ?? totals, range_s),
+    "/api/history": ({ range_s, node, end = now, nodes: lines = [] }) => {
+      const of = (address) =>
+        makeHistory(nodes.find((each) => each.address === address) ?? totals, range_s);
+      return { ...of(node), end, nodes: lines.map((address) => ({ address, ...of(address) })) };
+    },
   };
   return { whole, history: [], jobs: [], replies };
 }

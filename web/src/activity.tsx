@@ -1,18 +1,46 @@
-// The view Activity: operations, and what has happened to the nodes.
+// The view Activity: operations, what has happened to the nodes, and what users have deleted.
 import { useState } from "preact/hooks";
+import { get } from "./api";
+import { restoreLink, useHasBackups } from "./backups";
 import { HistoryFailure, Tiles, useHistory } from "./charts";
 import { Jobs } from "./operation";
 import { Empty, Linked, Panel, Table } from "./parts";
 import type { Column } from "./parts";
+import { usePoll } from "./poll";
 import { RangePicker } from "./range";
 import type { Entry, Store } from "./store";
 import * as text from "./text";
 
+const PATTERNS_MS = 600_000;
+
+// Returns what shows an event, with the keys that a user has changed and the way to get them back.
+function useEventCell(store: Store) {
+  const last = store.activity.findLast((entry) => entry.restore_time);
+  const hasBackups = useHasBackups(last !== undefined);
+  const ask = () => get<Entry[]>("/api/activity");
+  const told = usePoll(last ? `${last.number}` : "", ask, (all) => (all ? PATTERNS_MS : 5000));
+  const patterns = new Map(told.reply?.map((entry) => [entry.number, entry.pattern]));
+  return (entry: Entry) => {
+    const pattern = patterns.get(entry.number);
+    return (
+      <>
+        <Linked words={entry.text} store={store} /> {pattern && <code>{pattern}</code>}
+        {hasBackups && told.reply && entry.restore_time && (
+          <div>
+            <a href={restoreLink(entry.restore_time, pattern)}>Restore the moment before</a>
+          </div>
+        )}
+      </>
+    );
+  };
+}
+
 function Events({ store }: { store: Store }) {
   const [filter, setFilter] = useState("");
+  const eventCell = useEventCell(store);
   const columns: Column<Entry>[] = [
     { name: "Time", cell: (entry) => <time>{text.clock(entry.time)}</time> },
-    { name: "Event", class: "wrap fill", cell: (e) => <Linked words={e.text} store={store} /> },
+    { name: "Event", class: "wrap fill", cell: eventCell },
     { name: "Age", class: "number stale", cell: (entry) => text.length(entry.time) },
   ];
   const entries = store.activity
@@ -22,8 +50,8 @@ function Events({ store }: { store: Store }) {
     return (
       <Panel title="Events">
         <Empty title="Nothing has happened to the nodes">
-          When a primary is replaced, or a node stops answering or returns, it is listed here
-          and marked in the charts.
+          When a primary is replaced, a node stops answering or returns, or a user deletes keys, it
+          is listed here and marked in the charts.
         </Empty>
       </Panel>
     );
@@ -53,7 +81,7 @@ export function Activity({ store }: { store: Store }) {
     <>
       <div class="toolbar">
         <span class="hint">Dashed lines mark the events. Point at one to read it.</span>
-        <RangePicker />
+        <RangePicker history={history} />
       </div>
       <HistoryFailure history={history} />
       <Tiles history={history} measures={["requests_per_s", "p99_us", "lag_ms"]} />

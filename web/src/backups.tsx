@@ -4,8 +4,10 @@ import { get } from "./api";
 import { Action, Jobs, Missing, Session, untilReady } from "./operation";
 import { Facts, Failure, Loading, Panel } from "./parts";
 import { usePoll } from "./poll";
+import { href, query } from "./route";
 import type { Store } from "./store";
 import * as text from "./text";
+import { TimeField } from "./time_field";
 
 const INTERVAL_MS = 15_000;
 
@@ -30,7 +32,7 @@ interface Listing {
   problems: string[];
 }
 
-// A time is in milliseconds. Null stands for the latest one.
+// A time is in milliseconds. Null stands for the latest one, and NaN for one that is being typed.
 interface Chosen {
   listing: Listing;
   time: number | null;
@@ -39,14 +41,20 @@ interface Chosen {
 
 const list = () => untilReady<Listing>(() => get("/api/backups"), () => true);
 
+// Returns whether the dashboard knows of backups. It asks only if `isWanted`.
+export const useHasBackups = (isWanted: boolean) =>
+  Boolean(usePoll(isWanted ? "backups" : "", list, () => 4 * INTERVAL_MS).reply?.backups?.length);
+
+// Opens the form with this time and these keys. Names of keys are not sent to web servers.
+export const restoreLink = (time: number, pattern = "") =>
+  href(`/backups?time=${new Date(time).toISOString()}`) +
+  (pattern && `#${new URLSearchParams({ keys: pattern })}`);
+const timeInUrl = () => Date.parse(query("time")) || null;
+const patternInUrl = () => new URLSearchParams(location.hash.slice(1)).get("keys") ?? "";
+
 function nearestRestorable(ranges: Range[], time: number): number {
   const candidates = ranges.map((range) => Math.min(Math.max(time, range.from), range.to));
   return candidates.sort((a, b) => Math.abs(a - time) - Math.abs(b - time))[0] ?? time;
-}
-
-// As an input of the type datetime-local has it.
-function localText(time: number): string {
-  return new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
 // The axis ends at the present, so a log that has stopped shows as a gap at the right.
@@ -79,7 +87,7 @@ function TimeLine({ listing: { backups, ranges }, time, choose }: Chosen) {
             <path d={backup.state === "damaged" ? "M-5 7l10 10m0-10l-10 10" : "M-6 8h12l-6 10z"} />
           </svg>
         ))}
-        {latest > 0 && (
+        {latest > 0 && !Number.isNaN(time) && (
           <svg x={x(time ?? latest)} class="chosen">
             <path d="M0 20v28" />
             <circle cy="50" r="4" />
@@ -121,23 +129,15 @@ function Radio(props: { name: string; label: string; on: boolean; set: () => voi
 
 function TimeStep({ listing: { ranges }, time, choose }: Chosen) {
   const latest = ranges.at(-1)!.to;
-  const nearest = time === null ? null : nearestRestorable(ranges, time);
+  const second = nearestRestorable(ranges, latest - (latest % 1000)); // as the field shows it
+  const nearest = time === null || Number.isNaN(time) ? null : nearestRestorable(ranges, time);
   return (
     <fieldset>
       <legend>1. Time</legend>
       <Radio name="time" label="The latest" on={time === null} set={() => choose(null)} />
-      <Radio name="time" label="An earlier one" on={time !== null} set={() => choose(latest)} />
-      <input
-        type="datetime-local"
-        step={1}
-        aria-label="Local time to restore"
-        disabled={time === null}
-        value={time === null ? "" : localText(time)}
-        onChange={(event) => {
-          const typed = new Date(event.currentTarget.value).getTime();
-          if (!Number.isNaN(typed)) choose(typed);
-        }}
-      />
+      <Radio name="time" label="An earlier one" on={time !== null} set={() => choose(second)} />
+      <TimeField label="Local time to restore" time={time} set={choose} />
+      <span class="hint">Time zone: {text.zone(time ?? latest)}</span>
       {nearest !== null && nearest !== time && (
         <p role="alert">
           This time cannot be restored.{" "}
@@ -157,7 +157,7 @@ function Restore({ store, ...chosen }: Chosen & { store: Store }) {
   const [typed, setInto] = useState<string | null>(null); // null: this deployment
   // The dashboard may find groups while the form is open, so the target follows from both.
   const into = isOneTarget ? typed : (typed ?? "");
-  const [pattern, setPattern] = useState("");
+  const [pattern, setPattern] = useState(patternInUrl);
   const [replaces, setReplaces] = useState(false);
   const [shifts, setShifts] = useState(false);
   const [evicts, setEvicts] = useState(false);
@@ -296,7 +296,7 @@ function Tables({ listing: { backups, ranges }, choose }: Chosen) {
 export function Backups({ store }: { store: Store }) {
   const polled = usePoll("backups", list, () => INTERVAL_MS);
   const listing = polled.reply;
-  const [time, choose] = useState<number | null>(null);
+  const [time, choose] = useState(timeInUrl);
   const failure = <Failure what="The list of backups" polled={polled} />;
   if (!listing) return polled.error ? failure : <Loading />;
   if (listing.destination === null)

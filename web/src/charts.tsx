@@ -1,17 +1,19 @@
 // Tiles: the present figure of a measure above the chart of its history.
 import { useEffect, useRef } from "preact/hooks";
 import { post } from "./api";
-import { Failure, mentions } from "./parts";
-import { Plot } from "./plot";
-import type { Curve, Scale } from "./plot";
+import { Failure, byName, mentions } from "./parts";
+import { LINES_MAX, Plot, strokeOf } from "./plot";
+import type { Curve, Line, Scale } from "./plot";
 import { usePoll } from "./poll";
 import type { Polled } from "./poll";
-import { currentRange } from "./range";
+import { currentRange, fixedRange, isByNode, rangeWords, zoomTo } from "./range";
+import { nodeLink } from "./route";
 import type { Figures, Store } from "./store";
 import * as text from "./text";
 
-export type Measure = keyof Figures;
-type Samples = Record<Measure, (number | null)[]> & { end: number; step_ms: number };
+export type Measure = Exclude<keyof Figures, "tool_requests_per_s">;
+type Samples = Record<Measure, (number | null)[]>;
+type Reply = Samples & { end: number; step_ms: number; nodes?: (Samples & { address: string })[] };
 
 // `ofAll` explains a figure that stands for several nodes.
 const MEASURES: Record<Measure, Scale & { name: string; ofAll?: string }> = {
@@ -27,52 +29,84 @@ const MEASURES: Record<Measure, Scale & { name: string; ofAll?: string }> = {
 };
 export const ALL_MEASURES = Object.keys(MEASURES) as Measure[];
 
+const TOOLS = "Monitoring, replication, Sentinels, backups and relays";
 const REFRESH_MS_MIN = 2000;
+const PAST_MS = 600_000; // so often a range that has ended is read again
 const NEARLY_FULL = 0.9;
 
 export const fullness = (used: number | null, limit: number | null) =>
   limit && used !== null && used >= limit * NEARLY_FULL ? "warn" : "";
 
 export interface History {
-  polled: Polled<Samples>;
+  polled: Polled<Reply>;
   store: Store;
   node: string; // empty for the whole deployment
+  hasNodes: boolean; // it stands for several servers
+  lines: string[]; // the servers that have lines of their own; empty if one line stands for all
+  omitted: number; // the servers for which no line is left
 }
 
 export function useHistory(store: Store, node = ""): History {
-  const range_s = currentRange().seconds;
-  const polled = usePoll(
-    `${range_s} ${node}`,
-    () => post<Samples>("/api/history", node ? { range_s, node } : { range_s }),
-    (reply) => Math.max(REFRESH_MS_MIN, reply?.step_ms ?? 0),
-  );
-  return { polled, store, node };
+  const servers = [...store.nodes.values()].filter((each) => each.role !== "sentinel");
+  const hasNodes = !node && servers.length > 1;
+  const wanted = hasNodes && isByNode() ? servers : [];
+  const lines = wanted
+    .sort((a, b) => byName(a.role, b.role) || byName(a.address, b.address)) // primaries first
+    .slice(0, LINES_MAX)
+    .map((each) => each.address)
+    .sort(byName);
+  const fixed = fixedRange();
+  const fields = {
+    range_s: fixed ? Math.ceil((fixed.to - fixed.from) / 1000) : currentRange().seconds,
+    end: fixed?.to,
+    node: node || undefined,
+    nodes: lines.length > 0 ? lines : undefined,
+  };
+  const pause = (reply: Reply | null) =>
+    fixed && reply && reply.end >= fixed.to ? PAST_MS
+    : Math.max(REFRESH_MS_MIN, reply?.step_ms ?? 0);
+  const polled = usePoll(JSON.stringify(fields), () => post<Reply>("/api/history", fields), pause);
+  return { polled, store, node, hasNodes, lines, omitted: wanted.length - lines.length };
 }
 
 // While the present figure is current, it is the last point, so that a tile and its chart agree.
-function curveOf(history: History, measure: Measure, present: number | null, limit: number): Curve {
+function curveOf(history: History, measure: Measure, limit: number): Curve {
   const { polled, store, node } = history;
-  const { end, step_ms } = polled.reply ?? { end: Date.now(), step_ms: 0 };
-  const values = [...(polled.reply?.[measure] ?? [])];
-  const times = values.map((_, at) => end - (values.length - 1 - at) * step_ms);
-  const to = end + Math.min(step_ms, 1000);
+  const { reply } = polled;
+  const fixed = fixedRange();
+  const { end, step_ms } = reply ?? { end: Date.now(), step_ms: 0 };
+  const times = (reply?.[measure] ?? []).map((_, at, all) => end - (all.length - 1 - at) * step_ms);
+  const to = fixed?.to ?? end + Math.min(step_ms, 1000);
+  const from = fixed?.from ?? to - currentRange().seconds * 1000;
   const isUp = !node || store.nodes.get(node)?.state === "up";
-  if (polled.reply && isUp && !polled.error && !store.lostSince) {
-    times.push(to);
-    values.push(present);
-  }
-  const from = to - currentRange().seconds * 1000;
+  const isCurrent = reply && !fixed && isUp && !polled.error && !store.lostSince;
+  const lineOf = (address: string, samples?: Samples | null): Line => {
+    const values = times.map((_, at) => samples?.[measure][at] ?? null);
+    const own = store.nodes.get(address);
+    const figures = address ? (own?.state === "up" ? own : null) : store.summary!.totals;
+    if (isCurrent) values.push(figures?.[measure] ?? null);
+    return { name: address === node ? "" : address, values };
+  };
+  const samplesOf = (address: string) => reply?.nodes?.find((each) => each.address === address);
+  const lines = history.lines.map((address) => lineOf(address, samplesOf(address)));
+  if (lines.length === 0) lines.push(lineOf(node, reply));
+  if (isCurrent) times.push(to);
   // A long range ends with its last complete step, and newer events are drawn at that end.
   const events = store.activity
-    .filter((event) => event.time >= from && (!node || mentions(event.text, node)))
+    .filter((event) => event.time >= from && (!fixed || event.time <= to))
+    .filter((event) => !node || mentions(event.text, node))
     .map((event) => ({ ...event, at: Math.min(event.time, to) }));
-  return { from, to, times, values, limit, events };
+  return { from, to, times, lines, limit: history.lines.length > 0 ? 0 : limit, events };
 }
+
+const knownValues = (curve: Curve) =>
+  curve.lines.flatMap((line) => line.values).filter((value) => value !== null);
 
 function describe(measure: Measure, curve: Curve): string {
   const { name, show } = MEASURES[measure];
-  const known = curve.values.filter((value) => value !== null);
-  const start = `${name} in the last ${currentRange().words}`;
+  const known = knownValues(curve);
+  const subject = curve.lines.length > 1 ? `${name} of ${curve.lines.length} nodes` : name;
+  const start = `${subject} ${rangeWords()}`;
   if (known.length === 0) return `${start}: no samples`;
   const span = `between ${show(Math.min(...known))} and ${show(Math.max(...known))}`;
   return `${start}: ${span}, with ${text.plural(curve.events.length, "event")}`;
@@ -82,11 +116,31 @@ function Chart({ measure, curve }: { measure: Measure; curve: Curve }) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<Plot | null>(null);
   useEffect(() => {
-    if (plot.current) plot.current.update(curve);
-    else plot.current = new Plot(box.current!, MEASURES[measure], curve);
-  }, [curve]);
-  useEffect(() => () => plot.current?.destroy(), []);
+    const made = new Plot(box.current!, MEASURES[measure], curve, zoomTo);
+    plot.current = made;
+    return () => made.destroy();
+  }, [curve.lines.length]);
+  useEffect(() => plot.current!.update(curve), [curve]);
   return <div ref={box} class="chart" role="img" aria-label={describe(measure, curve)} />;
+}
+
+function Legend({ history: { lines, omitted } }: { history: History }) {
+  return (
+    <ul class="legend lines" aria-label="Lines">
+      {lines.map((address, number) => {
+        const { colour, dash } = strokeOf(number);
+        return (
+          <li key={address}>
+            <svg viewBox="0 0 24 4" aria-hidden="true">
+              <path d="M0 2h24" stroke={`var(${colour})`} stroke-dasharray={dash.join(" ")} />
+            </svg>
+            <a href={nodeLink(address)}>{address}</a>
+          </li>
+        );
+      })}
+      {omitted > 0 && <li>{`Not shown: ${text.plural(omitted, "more node")}`}</li>}
+    </ul>
+  );
 }
 
 function Tile({ history, measure }: { history: History; measure: Measure }) {
@@ -95,18 +149,21 @@ function Tile({ history, measure }: { history: History; measure: Measure }) {
   const figures = node ?? history.store.summary!.totals;
   const present = figures[measure];
   const limit = measure === "memory_bytes" ? (figures.memory_max_bytes ?? 0) : 0;
-  const curve = curveOf(history, measure, present, limit);
-  const isBlank = history.polled.reply && curve.values.every((value) => value === null);
+  const curve = curveOf(history, measure, limit);
+  const tools = measure === "requests_per_s" ? (figures.tool_requests_per_s ?? null) : null;
+  const isBlank = history.polled.reply && knownValues(curve).length === 0;
   return (
     <figure class="tile">
       <figcaption>
         <span>{name}</span>
+        {tools !== null && <small class="tools" title={TOOLS}>tools {text.rate(tools)}</small>}
         {!node && ofAll && <small>{ofAll}</small>}
         {limit > 0 && (
           <meter class={fullness(present, limit)} value={present ?? 0} max={limit} aria-hidden />
         )}
         <div class={node && node.state !== "up" ? "stale" : ""}>
           <strong>{show(present)}</strong> {limit > 0 && <small>of {text.bytes(limit)}</small>}
+          {fixedRange() && <small> now</small>}
         </div>
       </figcaption>
       <Chart measure={measure} curve={curve} />
@@ -117,9 +174,12 @@ function Tile({ history, measure }: { history: History; measure: Measure }) {
 
 export function Tiles({ history, measures }: { history: History; measures: Measure[] }) {
   return (
-    <div class={`tiles of-${measures.length}`}>
-      {measures.map((measure) => <Tile key={measure} history={history} measure={measure} />)}
-    </div>
+    <>
+      <div class={`tiles of-${measures.length}`}>
+        {measures.map((measure) => <Tile key={measure} history={history} measure={measure} />)}
+      </div>
+      {history.lines.length > 0 && <Legend history={history} />}
+    </>
   );
 }
 

@@ -1,7 +1,7 @@
 // The keyboard shortcuts, and the dialog that lists them. None of them changes data.
 import type { Ref } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { stepRange } from "./range";
+import { ZOOMS, chooseRange, stepRange } from "./range";
 import { go, href } from "./route";
 import type { View } from "./views";
 
@@ -16,7 +16,10 @@ export function useKeys(views: View[], search: () => void, help: () => void): vo
       "?": help,
       "[": () => stepRange(-1),
       "]": () => stepRange(1),
+      "0": () => chooseRange(),
     };
+    for (const { key, run } of ZOOMS)
+      actions[key] = () => document.querySelector(".chart") && run();
     let isAfterG = false;
     const onKey = (event: KeyboardEvent) => {
       // Many keyboards need AltGr or Option for the brackets.
@@ -44,6 +47,9 @@ export function KeysDialog({ views, dialog }: { views: View[]; dialog: Ref<HTMLD
     ...views.map((view) => [`g ${view.key}`, view.name]),
     ["/", "Search for a node"],
     ["[ ]", "Shorter or longer range"],
+    ["+ -", "Zoom in or out"],
+    ["< >", "Earlier or later"],
+    ["0", "Back to now"],
     ["?", "Show these shortcuts"],
     ["Esc", "Leave a search or dialog"],
   ];

@@ -235,7 +235,7 @@ export function Latency({ store }: { store: Store }) {
           <option value="">All nodes</option>
           {addresses.map((address) => <option key={address} value={address}>{address}</option>)}
         </select>
-        <RangePicker />
+        <RangePicker history={history} />
       </div>
       <HistoryFailure history={history} />
       <Tiles history={history} measures={["p99_us", "requests_per_s", "cpu_percent"]} />

@@ -165,6 +165,8 @@ export function PlanDialog({ request, close }: { request: Request; close: () => 
     dialog.current!.showModal();
     send({}).then(setPlan, refuse);
   }, []);
+  const title = plan?.title ?? (error ? "Planning failed" : "Preparing the plan.");
+  const effects = plan?.effects.map(text.withLocalTimes);
   const loss = plan?.confirm;
   const confirm = /\d/.test(typed) ? Number(typed.replace(/[\s,]/g, "")) : NaN;
   const start = () => {
@@ -174,14 +176,14 @@ export function PlanDialog({ request, close }: { request: Request; close: () => 
   };
   return (
     <dialog ref={dialog} class="plan" aria-label="Operation" onClose={close}>
-      <h2>{plan?.title ?? (error ? "Planning failed" : "Preparing the plan.")}</h2>
-      {error && <p role="alert">{error}</p>}
+      <h2>{text.withLocalTimes(title)}</h2>
+      {error && <p role="alert">{text.withLocalTimes(error)}</p>}
       {!plan && !error && percent === null && <Loading />}
       {!plan && !error && percent !== null && (
         <progress max={100} value={percent} aria-label="Reading the backup" />
       )}
       {plan?.loads && <Loads measure={plan.measure!} loads={plan.loads} />}
-      {plan && <ul>{plan.effects.map((effect, i) => <li key={i}>{effect}</li>)}</ul>}
+      {effects && <ul>{effects.map((effect, i) => <li key={i}>{effect}</li>)}</ul>}
       {plan && <pre tabIndex={0}>{plan.commands.join("\n")}</pre>}
       {loss && (
         <label class="notice bad loss">
@@ -251,7 +253,8 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
         <li key={job.number} class={job.state}>
           <time>{text.clock(job.started)}</time>
           <span>
-            {job.title}: {job.state}. {job.text} <small>by {job.user}</small>
+            {text.withLocalTimes(`${job.title}: ${job.state}. ${job.text}`)}{" "}
+            <small>by {job.user}</small>
           </span>
           {job.seconds_left !== null && <small aria-live="off">{timeLeft(job.seconds_left)}</small>}
           {job.percent !== null && job.ended === 0 && (

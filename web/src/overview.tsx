@@ -18,7 +18,16 @@ function Problems({ store }: { store: Store }) {
   const list = (problems: Problem[]) =>
     problems.map((problem) => (
       <li key={problem.text} class={problem.level}>
-        <Linked words={problem.text} store={store} />
+        <div>
+          {problem.level === "unknown" && <span class="tag">unknown</span>}
+          <Linked words={problem.text} store={store} />
+          {(problem.evidence || problem.remedy) && (
+            <dl>
+              {problem.evidence && <><dt>Evidence</dt><dd>{problem.evidence}</dd></>}
+              {problem.remedy && <><dt>Remedy</dt><dd><code>{problem.remedy}</code></dd></>}
+            </dl>
+          )}
+        </div>
         <time title={text.clock(problem.since)}>{text.length(problem.since)}</time>
       </li>
     ));
@@ -110,7 +119,7 @@ export function Overview({ store }: { store: Store }) {
       {density === "marks" && topology}
       <div class="toolbar">
         <Outline store={store} />
-        <RangePicker />
+        <RangePicker history={history} />
       </div>
       <HistoryFailure history={history} />
       <Tiles history={history} measures={ALL_MEASURES.slice(0, MAIN_MEASURES)} />

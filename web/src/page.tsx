@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { get } from "./api";
 import type { User } from "./api";
 import { KeysDialog, useKeys } from "./keyboard";
+import { LoggedOut, otherTabs } from "./logout";
 import { Jobs, PlanDialog, Session } from "./operation";
 import type { Request } from "./operation";
 import { Empty, Loading, byName } from "./parts";
@@ -18,6 +19,7 @@ import { findView, offeredViews } from "./views";
 
 const AGE_MS = 5000; // so often the ages on the page advance, even if nothing else changes
 const USER_MS = 600_000; // so often the role of the user is read again
+const NO_ACCOUNT = "local"; // the name of everybody at a dashboard without users
 
 // A banyan tree: a crown, a trunk and two aerial roots.
 const LOGO =
@@ -125,7 +127,7 @@ function Content({ store, path, filter }: { store: Store; path: string; filter: 
   );
 }
 
-function Page() {
+function Page({ logOut }: { logOut: () => void }) {
   const [store, setStore] = useState(empty);
   const [filter, setFilter] = useState("");
   const [request, setRequest] = useState<Request | null>(null);
@@ -136,8 +138,12 @@ function Page() {
   const help = useRef<HTMLDialogElement>(null);
   const views = offeredViews(store);
   useEffect(() => {
-    listen(setStore);
-    setInterval(() => setStore((last) => ({ ...last })), AGE_MS);
+    const stop = listen(setStore);
+    const timer = setInterval(() => setStore((last) => ({ ...last })), AGE_MS);
+    return () => {
+      stop();
+      clearInterval(timer);
+    };
   }, []);
   useKeys(views, () => input.current?.focus(), () => help.current?.showModal());
   useTab(store);
@@ -163,7 +169,14 @@ function Page() {
         <button type="button" class="link" onClick={() => help.current?.showModal()}>
           Keyboard
         </button>
-        {user && <span class="user">{user.name} <span class="tag">{user.role}</span></span>}
+        {user && (
+          <div class="user">
+            <span>{user.name} <span class="tag">{user.role}</span></span>
+            {user.name !== NO_ACCOUNT && (
+              <button type="button" class="link" onClick={logOut}>Log out</button>
+            )}
+          </div>
+        )}
       </header>
       <main class={store.lostSince ? "stale" : ""}>
         <Headline store={store} />
@@ -175,4 +188,6 @@ function Page() {
   );
 }
 
-render(<Page />, document.body);
+const leave = (isOwn: boolean) => render(<LoggedOut isOwn={isOwn} />, document.body);
+otherTabs.onmessage = () => leave(false);
+render(<Page logOut={() => leave(true)} />, document.body);

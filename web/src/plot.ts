@@ -1,6 +1,7 @@
 // Draws one measure over time with uPlot. The axis begins at 0, unknown samples stay gaps, events
-// are vertical lines, and all plots of the page share one cursor.
+// are vertical lines, and all plots of the page share one cursor. Dragging chooses a range.
 import uPlot from "uplot";
+import type { Span } from "./range";
 import type { Entry } from "./store";
 import * as text from "./text";
 
@@ -11,11 +12,16 @@ export interface Scale {
   isBinary?: boolean; // ticks are powers of two
 }
 
+export interface Line {
+  name: string; // empty for the only line
+  values: (number | null)[]; // one for each time
+}
+
 export interface Curve {
   from: number; // Unix time in milliseconds, like `to` and `times`
   to: number;
   times: number[];
-  values: (number | null)[];
+  lines: Line[]; // a Plot keeps their number
   limit: number; // is drawn when the values come near it; 0 if there is none
   events: (Entry & { at: number })[]; // `at` is the time at which an event is drawn
 }
@@ -24,12 +30,30 @@ const FONT = '11px "IBM Plex Sans", sans-serif';
 const EVENT_REACH_PX = 6;
 const EVENTS_SHOWN_MAX = 3;
 const DAY_MS = 86_400_000;
-const TIME_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 4320].map(
-  (minutes) => minutes * 60_000,
-);
+const TIME_STEPS_MS = [
+  ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1000),
+  ...[1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 4320].map((min) => min * 60_000),
+];
+const SECONDS_SHOWN_MS = 180_000; // a shorter range has seconds on its axis
+const DRAG_PX_MIN = 5;
+const VALUES_SHOWN_MAX = 8;
+const COLOURS = 6;
+const DASHES = [[], [6, 3], [2, 2], [8, 2, 2, 2]];
+export const LINES_MAX = COLOURS * DASHES.length;
 const DARK = matchMedia("(prefers-color-scheme: dark)");
 
 const colour = (name: string) => getComputedStyle(document.body).getPropertyValue(name).trim();
+
+// What tells one of several lines from the others.
+export const strokeOf = (number: number) => ({
+  colour: `--series-${number % COLOURS}`,
+  dash: DASHES[Math.floor(number / COLOURS)],
+});
+
+const dataOf = (curve: Curve): uPlot.AlignedData => [
+  curve.times,
+  ...curve.lines.map((line) => line.values),
+];
 
 // The distance of the ticks, of which two to four reach `top`.
 function tickStep(top: number, isBinary = false): number {
@@ -43,13 +67,14 @@ function tickStep(top: number, isBinary = false): number {
 
 function timeLabel(time: number, step: number): string {
   const date = new Date(time);
+  if (step < 60_000) return date.toLocaleTimeString("en-GB");
   return step >= DAY_MS
     ? date.toLocaleDateString("en-GB", { day: "numeric", month: "short" })
     : date.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
 }
 
 // A sample between two gaps has no line, so it is drawn as a point.
-function loneSamples(values: Curve["values"]): number[] {
+function loneSamples(values: Line["values"]): number[] {
   const isKnown = (at: number) => (values[at] ?? null) !== null;
   return [...values.keys()].filter((at) => isKnown(at) && !isKnown(at - 1) && !isKnown(at + 1));
 }
@@ -65,11 +90,12 @@ export class Plot {
     box: HTMLElement,
     private readonly scale: Scale,
     private curve: Curve,
+    private readonly onZoom: (span: Span) => void,
   ) {
     this.tip.className = "tip";
     this.tip.hidden = true;
     const size = () => ({ width: box.clientWidth, height: box.clientHeight });
-    this.plot = new uPlot({ ...size(), ...this.options() }, [curve.times, curve.values], box);
+    this.plot = new uPlot({ ...size(), ...this.options() }, dataOf(curve), box);
     this.plot.over.append(this.tip);
     this.resizing = new ResizeObserver(() => this.plot.setSize(size()));
     this.resizing.observe(box);
@@ -79,7 +105,7 @@ export class Plot {
 
   update(curve: Curve): void {
     this.curve = curve;
-    this.plot.setData([curve.times, curve.values]);
+    this.plot.setData(dataOf(curve));
   }
 
   destroy(): void {
@@ -91,16 +117,16 @@ export class Plot {
 
   private options(): Omit<uPlot.Options, "width" | "height"> {
     const axis = { font: FONT, stroke: () => colour("--quiet"), ticks: { show: false }, gap: 6 };
-    const line = () => colour("--plot");
+    const isShort = () => this.curve.to - this.curve.from < SECONDS_SHOWN_MS;
     return {
       ms: 1,
       padding: [8, 16, 0, 0],
       legend: { show: false },
       cursor: {
         y: false,
-        drag: { x: false, y: false },
-        sync: { key: "page" },
-        points: { size: 7, fill: line },
+        drag: { x: true, y: false, setScale: false, dist: DRAG_PX_MIN },
+        sync: { key: "page", filters: { pub: (type) => type === "mousemove" } },
+        points: { size: 7, fill: (_plot, series) => this.colourOf(series - 1) },
       },
       scales: {
         x: { range: () => [this.curve.from, this.curve.to] },
@@ -108,7 +134,8 @@ export class Plot {
       },
       axes: [
         {
-          ...axis, size: 24, space: 52, incrs: TIME_STEPS_MS, grid: { show: false },
+          ...axis, size: 24, space: () => (isShort() ? 64 : 52), grid: { show: false },
+          incrs: () => TIME_STEPS_MS.filter((step) => isShort() || step >= 60_000),
           values: (_plot, times, _axis, _space, step) => times.map((at) => timeLabel(at, step)),
         },
         {
@@ -118,17 +145,43 @@ export class Plot {
           values: (_plot, ticks) => ticks.map((tick) => this.tickLabel(tick)),
         },
       ],
-      series: [
-        {},
-        {
-          width: 1.5, stroke: line, fill: () => `${line()}1f`,
-          points: {
-            show: false, size: 4, fill: line, filter: () => loneSamples(this.curve.values),
-          },
-        },
-      ],
-      hooks: { draw: [() => this.drawMarks()], setCursor: [() => this.showTip()] },
+      series: [{}, ...this.curve.lines.map((_, number) => this.seriesOf(number))],
+      hooks: {
+        draw: [() => this.drawMarks()],
+        setCursor: [() => this.showTip()],
+        setSelect: [() => this.zoom()],
+      },
     };
+  }
+
+  private colourOf(number: number): string {
+    return colour(this.curve.lines.length > 1 ? strokeOf(number).colour : "--plot");
+  }
+
+  private seriesOf(number: number): uPlot.Series {
+    const stroke = () => this.colourOf(number);
+    const filter = () => loneSamples(this.curve.lines[number].values);
+    return {
+      width: 1.5,
+      stroke,
+      dash: strokeOf(number).dash.map((length) => length * uPlot.pxRatio),
+      fill: this.curve.lines.length > 1 ? undefined : () => `${stroke()}1f`,
+      points: { show: false, size: 4, fill: stroke, filter },
+    };
+  }
+
+  private zoom(): void {
+    const { left, width } = this.plot.select;
+    if (width < DRAG_PX_MIN) return;
+    this.plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
+    this.onZoom({ from: this.plot.posToVal(left, "x"), to: this.plot.posToVal(left + width, "x") });
+  }
+
+  // The values of the sample `at`, the largest first. Those of several lines have their names.
+  private valuesAt(at: number, count: number): string {
+    const lines = this.curve.lines.toSorted((a, b) => (b.values[at] ?? -1) - (a.values[at] ?? -1));
+    const row = ({ name, values }: Line) => `${this.scale.show(values[at] ?? null)} ${name}`.trim();
+    return lines.slice(0, count).map(row).join("\n");
   }
 
   private tickLabel(tick: number): string {
@@ -175,12 +228,13 @@ export class Plot {
     const left = cursor.left ?? -1;
     this.tip.hidden = left < 0;
     if (left < 0) return;
-    const { times, values, events } = this.curve;
+    const { times, events } = this.curve;
     const at = cursor.idx ?? 0;
     const pointed = this.plot.posToVal(left, "x");
     const isSampled = times.length > 1 && pointed >= 2 * times[0] - times[1];
-    const lines = [this.scale.show(isSampled ? values[at] : null)];
-    if (over.matches(":hover")) {
+    const isPointed = over.matches(":hover");
+    const lines = [this.valuesAt(isSampled ? at : -1, isPointed ? VALUES_SHOWN_MAX : 1)];
+    if (isPointed) {
       const near = events.filter(
         (event) => Math.abs(this.plot.valToPos(event.at, "x") - left) <= EVENT_REACH_PX,
       );

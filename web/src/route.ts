@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 // It is read once, because a relative <base> may be resolved again when the address changes.
 const ROOT = new URL(".", document.baseURI).pathname;
 const CHANGED = "routechange";
+const CHART_PARAMETERS = ["range", "from", "to", "lines"];
 
 export const href = (path: string) => ROOT + path.slice(1);
 export const currentPath = () => `/${location.pathname.slice(ROOT.length)}`;
@@ -12,18 +13,26 @@ export const nodeLink = (address: string) => href(`/nodes/${encodeURIComponent(a
 export const query = (name: string) => new URLSearchParams(location.search).get(name) ?? "";
 
 // An empty value removes the parameter.
-export function setQuery(name: string, value: string): void {
+export const setQuery = (name: string, value: string) => setQueries({ [name]: value });
+
+// With "pushState", the browser's Back button undoes the change.
+export function setQueries(
+  values: Record<string, string>,
+  how: "pushState" | "replaceState" = "replaceState",
+): void {
   const url = new URL(location.href);
-  if (value) url.searchParams.set(name, value);
-  else url.searchParams.delete(name);
-  history.replaceState(null, "", url);
+  for (const [name, value] of Object.entries(values)) {
+    if (value) url.searchParams.set(name, value);
+    else url.searchParams.delete(name);
+  }
+  history[how](null, "", url);
   dispatchEvent(new Event(CHANGED));
 }
 
-// Shows another view without a request. `link` is a result of href(). The time range is kept.
+// Shows another view without a request. `link` is a result of href(). The charts keep their range.
 export function go(link: string): void {
   const url = new URL(link, location.href);
-  if (query("range")) url.searchParams.set("range", query("range"));
+  for (const name of CHART_PARAMETERS) if (query(name)) url.searchParams.set(name, query(name));
   if (url.href === location.href) return;
   const isSameView = url.pathname === location.pathname;
   history.pushState(null, "", url);

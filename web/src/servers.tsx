@@ -28,7 +28,8 @@ export function Field({ role, name, example, label, run }: FieldProps) {
   const [error, setError] = useState("");
   const act = () => {
     setError("");
-    run(text.trim())?.then(() => setText(""), (why: Error) => setError(why.message));
+    const clear = () => setText((present) => (present === text ? "" : present));
+    run(text.trim())?.then(clear, (why: Error) => setError(why.message));
   };
   return (
     <div class="toolbar">

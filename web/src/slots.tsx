@@ -101,8 +101,12 @@ interface Choice {
 function Move({ store, slots, choose }: Choice & { slots: string }) {
   const { plan } = useContext(Session);
   const groups = store.summary!.groups.filter((group) => group.primary);
-  const [to, setTo] = useState("");
-  const target = (groups.find((group) => group.primary === to) ?? groups[0])?.primary ?? "";
+  // The choice is a group, so that a failover does not change it. A group that is gone is not
+  // replaced by another.
+  const [to, setTo] = useState<string | undefined>(groups[0]?.name);
+  const target = groups.find((group) => group.name === to)?.primary ?? "";
+  const chooseTarget = (primary: string) =>
+    setTo(groups.find((group) => group.primary === primary)?.name);
   return (
     <form class="toolbar push" aria-label="Move slots" onSubmit={(event) => event.preventDefault()}>
       <label>
@@ -115,9 +119,10 @@ function Move({ store, slots, choose }: Choice & { slots: string }) {
       </label>
       <label>
         to{" "}
-        <select value={target} onChange={(event) => setTo(event.currentTarget.value)}>
+        <select value={target} onChange={(event) => chooseTarget(event.currentTarget.value)}>
+          {!target && <option value="">Choose a group</option>}
           {groups.map((group) => (
-            <option key={group.primary} value={group.primary}>
+            <option key={group.name} value={group.primary}>
               {[...new Set([group.name, group.primary])].join(", ")}
             </option>
           ))}
@@ -126,7 +131,7 @@ function Move({ store, slots, choose }: Choice & { slots: string }) {
       <Action
         role="operate"
         label="Move"
-        disabled={slots.trim() === ""}
+        disabled={slots.trim() === "" || !target}
         run={() => plan({ path: "/api/slots/move", fields: { slots, to: target } })}
       />
     </form>
@@ -179,7 +184,9 @@ function GroupLoads({ store, measure, costs }: { store: Store; measure: Measure;
                 {store.nodes.get(group.primary)?.state === "up" ? amount(measure, sum) : "–"}
               </td>
               <td class="fill"><Bar costs={own} most={most} /></td>
-              <td>{own[0] ? `${own[0][0]}, with ${percentOf(own[0][1], sum)}` : "–"}</td>
+              <td class="heaviest">
+                {own[0] ? `${own[0][0]}, with ${percentOf(own[0][1], sum)}` : "–"}
+              </td>
             </tr>
           ))}
         </tbody>

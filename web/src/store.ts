@@ -3,7 +3,8 @@ import { href } from "./route";
 
 // What is measured for each node and for all of them together. An unknown figure is null.
 export interface Figures {
-  requests_per_s: number | null;
+  requests_per_s: number | null; // of applications
+  tool_requests_per_s: number | null;
   p99_us: number | null;
   hit_percent: number | null;
   evictions_per_s: number | null;
@@ -53,9 +54,11 @@ export interface Group {
 }
 
 export interface Problem {
-  level: string;
+  level: "warn" | "bad" | "unknown";
   text: string;
   since: number;
+  evidence?: string;
+  remedy?: string;
 }
 
 export interface Summary {
@@ -74,6 +77,8 @@ export interface Entry {
   number: number;
   time: number;
   text: string;
+  restore_time?: number; // just before a user deleted or overwrote data
+  pattern?: string; // of those keys; only /api/activity has it, for users who may read data
 }
 
 // The slots that a job moves from one primary to another.
@@ -128,9 +133,10 @@ function merge(store: Store, told: Told, isWhole: boolean): Store {
 }
 
 // Calls `update` with what makes the next store of the last one. A hidden page listens to nothing:
-// browsers allow few connections to one server.
-export function listen(update: (change: (store: Store) => Store) => void): void {
+// browsers allow few connections to one server. Returns a function that stops listening.
+export function listen(update: (change: (store: Store) => Store) => void): () => void {
   let source: EventSource | null = null;
+  let isOver = false;
   const on = <T>(name: string, change: (store: Store, data: T) => Store) =>
     source!.addEventListener(name, (event) => {
       const data = JSON.parse((event as MessageEvent<string>).data) as T;
@@ -139,7 +145,7 @@ export function listen(update: (change: (store: Store) => Store) => void): void 
   const open = () => {
     source?.close();
     source = null;
-    if (document.hidden) return;
+    if (document.hidden || isOver) return;
     source = new EventSource(href("/api/events"));
     on<Told>("whole", (store, told) => merge(store, told, true));
     on<Told>("change", (store, told) => merge(store, told, false));
@@ -154,4 +160,8 @@ export function listen(update: (change: (store: Store) => Store) => void): void 
   };
   document.addEventListener("visibilitychange", open);
   open();
+  return () => {
+    isOver = true;
+    source?.close();
+  };
 }

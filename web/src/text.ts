@@ -62,6 +62,26 @@ export function clock(time: number): string {
   return isToday ? text : `${date.toLocaleDateString("en-CA")} ${text}`;
 }
 
+// The offset of the browser's time zone at that time, as in "UTC+01:00".
+function offset(time: number): string {
+  const format = new Intl.DateTimeFormat("en-GB", { timeZoneName: "longOffset" });
+  const parts = format.formatToParts(Number.isNaN(time) ? Date.now() : time);
+  const name = parts.find((part) => part.type === "timeZoneName")!.value;
+  return name.replace("GMT", "UTC").replace("+00:00", "");
+}
+
+// The time zone of all times on the page, as in "Europe/Oslo, UTC+01:00".
+export const zone = (time: number) =>
+  [...new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, offset(time)])].join(", ");
+
+// The dashboard writes the times in its sentences in UTC.
+export const withLocalTimes = (words: string) =>
+  words.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, (time) => {
+    const date = new Date(time);
+    const local = `${date.toLocaleDateString("en-CA")} ${date.toLocaleTimeString("en-GB")}`;
+    return `${local} ${offset(date.getTime())}`;
+  });
+
 export function span(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 60) return `${seconds} s`;
