@@ -119,7 +119,7 @@ banyan_folder(programs/backup changes scripts keys client json http curl net os 
 target_link_libraries(banyan_backup PUBLIC pugixml zstd OpenSSL::Crypto)
 banyan_folder(programs/deploy AS deploy_program yaml deploy net os options base)
 banyan_folder(programs/operator deploy json options base)
-banyan_folder(programs/banyan/doctor client net config os options base)
+banyan_folder(programs/banyan/doctor operations client net config os options base)
 banyan_folder(programs/banyan/takeover doctor client net config os options base)
 banyan_folder(programs/banyan AS front takeover doctor os options base)
 

@@ -24,9 +24,9 @@ dashboard::Survey survey_of(const View& view) {
     if (const Bytes line = take_until(rest, '\n');
         member_by_id(view, std::string(line.substr(0, line.find(' ')))) != nullptr)
       lines.append(line).append("\n");
-  survey.on_cluster_nodes(surveyed_address(view, teller), lines, 1);
+  survey.on_cluster_nodes(surveyed_address(view, teller), dashboard::read_cluster_nodes(lines), 1);
   for (const Seen* member : members_where(view, &Seen::is_up))
-    survey.on_info(surveyed_address(view, *member), member->info, 1);
+    survey.on_info(surveyed_address(view, *member), member->facts, 1);
   survey.conclude(1);
   return survey;
 }

@@ -182,11 +182,12 @@ NextStep hand_over_group(const View& view, const Seen& primary) {
       *first_where(view, [](const Seen& member) { return member.is_sentinel && member.is_wanted; });
   given.origins[0].servers.push_back(*dashboard::parse_address(sentinel.address()));
   dashboard::Survey survey(given);
-  survey.on_info(sentinel.address(), sentinel.info, 1);
-  for (const std::size_t reply : {kOfPrimary, kOfReplicas})
-    survey.on_watched(view.description.group_name, sentinel.watching[reply], false, 1);
+  survey.on_info(sentinel.address(), sentinel.facts, 1);
+  const dashboard::Watch watch = {sentinel.watched(kOfPrimary).at(0),
+                                  sentinel.watched(kOfReplicas)};
+  survey.on_report(sentinel.address(), {.watches = {{view.description.group_name, watch}}}, 1);
   for (const Seen* server : members_where(view, &Seen::is_up))
-    if (!server->is_sentinel) survey.on_info(server->address(), server->info, 1);
+    if (!server->is_sentinel) survey.on_info(server->address(), server->facts, 1);
   survey.conclude(1);
   const Seen& replica =
       *first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });

@@ -55,8 +55,8 @@ std::string missing_without(const View& view, const std::vector<const Seen*>& pr
 
 std::string why_not_backed_up(const std::vector<const Seen*>& primaries) {
   for (const Seen* primary : primaries) {
-    if (!primary->info.contains("\nbackup_")) return "No backup has been reported yet.";
-    if (!primary->facts.backup.warnings().empty()) return "A backup or its log is overdue.";
+    if (!primary->facts.backup) return "No backup has been reported yet.";
+    if (!primary->facts.backup->warnings().empty()) return "A backup or its log is overdue.";
   }
   return primaries.empty() ? "No primary reports on the backups." : "";
 }

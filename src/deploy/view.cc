@@ -117,16 +117,6 @@ void add_named(const View& view, const Seen& seen, std::map<std::string, bool>& 
 
 }  // namespace
 
-std::vector<std::string> words_in(Bytes text) {
-  std::vector<std::string> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(" ,"), text.size());
-    if (end > 0) words.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
-}
-
 std::int64_t Seen::figure(Bytes field) const {
   return parse_int(resp::info_field(info, field)).value_or(0);
 }

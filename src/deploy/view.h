@@ -58,6 +58,6 @@ View observe(Wire& wire, const Description& description, const HashesByUser& has
 // Adds the leavers that the members name. On plain machines nothing else knows of them.
 void find_leavers(Wire& wire, View& view);
 
-std::vector<std::string> words_in(Bytes text);
+using dashboard::words_in;
 
 }  // namespace banyan::deploy

@@ -16,7 +16,7 @@ using resp::info_item;
 std::int64_t number_of(Bytes text) { return parse_int(text).value_or(0); }
 
 struct Primary {
-  Bytes host, port;
+  Bytes host, port, error;
 };
 
 // Redis, Valkey and earlier versions of Banyan do not report that they refuse writes. This class
@@ -29,6 +29,8 @@ class RefusalSigns {
     has_save_failed_ |= name == "rdb_last_bgsave_status" && value == "err";
     has_sent_misconf_ |= name == "errorstat_MISCONF";
     lacks_replicas_ |= name == "min_slaves_good_slaves" && value == "0";
+    lacks_lease_ |= name == "primary_lease_left_ms" && value == "0";
+    lacks_majority_ |= name == "quorum_majority" && value == "0";
     never_evicts_ |= name == "maxmemory_policy" && value == "noeviction";
     if (name == "mem_not_counted_for_evict") uncounted_memory_ = number_of(value);
   }
@@ -41,6 +43,8 @@ class RefusalSigns {
     if (has_save_failed_ && has_sent_misconf_) return "MISCONF The last snapshot was not saved";
     if (facts.is_replica) return {};
     if (lacks_replicas_) return "NOREPLICAS No replica is in sync";
+    if (lacks_lease_) return "NOREPLICAS This primary holds no lease";
+    if (lacks_majority_) return "NOREPLICAS No majority of the voters follows this primary";
     if (never_evicts_ && facts.memory_max > 0 &&
         facts.memory - uncounted_memory_ > facts.memory_max)
       return "OOM The memory is full, and no key may be evicted";
@@ -50,14 +54,39 @@ class RefusalSigns {
  private:
   bool is_reported_ = false, has_aof_failed_ = false, has_save_failed_ = false;
   bool has_sent_misconf_ = false, lacks_replicas_ = false, never_evicts_ = false;
+  bool lacks_lease_ = false, lacks_majority_ = false;
   std::int64_t uncounted_memory_ = 0;
 };
+
+// Reads the fields that report failures.
+void take_failure_field(Facts& facts, Bytes name, Bytes value) {
+  if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
+  if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
+  if (name == "master_sync_error")
+    facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
+  if (name == "dropped_writes_file") facts.dropped_file = value;
+  if (name == "refused_replica0") facts.refused_replica = value;
+  facts.is_tilted |= name == "sentinel_tilt" && value == "1";
+  facts.lacks_site_data |= name == "active_lost_data" && value == "1";
+  if (value == "err") {
+    if (name == "rdb_last_bgsave_status") facts.disk_error = "could not save its last snapshot";
+    if (name == "aof_last_bgrewrite_status")
+      facts.disk_error = "could not rewrite its append-only file, which keeps growing";
+    if (name == "aof_last_write_status") facts.disk_error = "cannot write its append-only file";
+  }
+  if (const std::size_t text = value.find(",text=");
+      info_index(name, "link_error") && text != Bytes::npos)
+    facts.link_errors.push_back({.peer = std::string(info_item(value, "peer")),
+                                 .name = std::string(info_item(value, "name")),
+                                 .text = std::string(value.substr(text + 6))});
+}
 
 // Reads the fields that describe the server's replicas, voters and sites.
 void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   facts.needs_replica |= name == "min_slaves_good_slaves";
   facts.needs_lease |= name == "primary_lease_state";
   facts.is_in_quorum_mode |= name == "quorum_state";
+  facts.is_elected |= name == "quorum_state" && value == "leading";
   if (name == "quorum_self") facts.voter = value;
   if (name == "quorum_members") facts.voters = value;
   if (name == "quorum_complete") facts.is_complete = value == "1";
@@ -67,6 +96,7 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
                            .state = std::string(info_item(value, "state")),
                            .lag_ms = number_of(info_item(value, "lag_ms"))});
   if (!info_index(name, "slave")) return;
+  constexpr std::int64_t kUnheardS = 4;
   const Bytes port = info_item(value, "port");
   const std::int64_t lag_s =
       std::clamp<std::int64_t>(number_of(info_item(value, "lag")), 0, 1 << 30);
@@ -74,7 +104,8 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
       .push_back({.address = address_text(info_item(value, "ip"), port),
                   .offset = number_of(info_item(value, "offset")),
                   .lag_ms = parse_int(info_item(value, "delay_ms"))
-                                .value_or(std::max<std::int64_t>(lag_s - 1, 0) * 1000)});
+                                .value_or(std::max<std::int64_t>(lag_s - 1, 0) * 1000),
+                  .is_unheard = lag_s >= kUnheardS});
 }
 
 void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
@@ -112,12 +143,10 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "master_host") primary.host = value;
   if (name == "master_port") primary.port = value;
   if (name == "master_link_status") facts.is_linked = value == "up";
-  if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
-  if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
-  facts.backup.take_info_field(name, value);
-  if (name == "dropped_writes_file") facts.dropped_file = value;
-  if (name == "master_sync_error")
-    facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
+  if (name == "master_link_error") primary.error = value;
+  if (name == "aof_enabled") facts.has_aof = value == "1";
+  if (name == "backup_age_seconds") facts.backup.emplace();
+  if (facts.backup) facts.backup->take_info_field(name, value);
   if (info_index(name, "db")) {
     const std::int64_t keys = number_of(info_item(value, "keys"));
     facts.keys += keys;
@@ -126,6 +155,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
 }
 
 Watched read_one(const resp::Value& entry) {
+  constexpr std::int64_t kPingDelayMaxMs = 2'000;
   Bytes host, port;
   Watched watched;
   for (std::size_t i = 0; i + 1 < entry.items.size(); i += 2) {
@@ -136,8 +166,12 @@ Watched read_one(const resp::Value& entry) {
     if (name == "flags") watched.flags = value;
     if (name == "runid") watched.run_id = value;
     if (name == "master-link-status") watched.is_linked = value == "ok";
+    if (name == "missing-permissions") watched.missing_rights = value;
+    if (name == "last-ping-sent") watched.is_reached = number_of(value) <= kPingDelayMaxMs;
   }
-  watched.is_down = watched.flags.contains("_down");
+  // The flag master_down of a Sentinel is its opinion of the primary.
+  watched.is_down = watched.flags.contains("s_down") || watched.flags.contains("o_down");
+  watched.is_reached &= !watched.is_down && !watched.flags.contains("disconnected");
   watched.address = address_text(host, port);
   return watched;
 }
@@ -186,11 +220,40 @@ Facts read_info(Bytes text) {
   for (const auto& [name, value] : resp::info_fields(text)) {
     take_field(facts, primary, name, value);
     take_partner_field(facts, name, value);
+    take_failure_field(facts, name, value);
     signs.take(name, value);
   }
   if (facts.writes_refusal.empty()) facts.writes_refusal = signs.refusal(facts);
   if (facts.is_replica) facts.primary = address_text(primary.host, primary.port);
+  if (!primary.error.empty())  // it adds advice to the peer's error, and earlier versions have it
+    facts.link_errors.insert(facts.link_errors.begin(),
+                             {facts.primary, "", std::string(primary.error)});
   return facts;
+}
+
+const Facts::LinkError* Facts::link_error(Bytes peer) const {
+  const auto found = std::ranges::find(link_errors, peer, &LinkError::peer);
+  return found == link_errors.end() ? nullptr : &*found;
+}
+
+Refusal refusal_of(Bytes error) {
+  constexpr std::pair<Bytes, Refusal> kCodes[] = {
+      {"", Refusal::none},           {"OOM", Refusal::memory},
+      {"MISCONF", Refusal::disk},    {"NOREPLICAS", Refusal::replicas},
+      {"BEHIND", Refusal::replicas}, {"CLUSTERDOWN", Refusal::cluster},
+      {"PAUSED", Refusal::pause},    {"SITELAG", Refusal::site_lag}};
+  const Bytes code = take_until(error, ' ');
+  for (const auto& [name, refusal] : kCodes)
+    if (name == code) return refusal;
+  return Refusal::other;
+}
+
+std::vector<std::string> words_in(Bytes text) {
+  std::vector<std::string> words;
+  while (!text.empty())
+    for (Bytes part = take_until(text, ' '); !part.empty();)
+      if (const Bytes word = take_until(part, ','); !word.empty()) words.emplace_back(word);
+  return words;
 }
 
 std::vector<Watched> read_watched(const resp::Value& reply) {

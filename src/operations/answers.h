@@ -18,6 +18,10 @@
 
 namespace banyan::dashboard {
 
+// Why a server refuses commands, by the code of its error.
+enum class Refusal : std::uint8_t { none, memory, disk, replicas, cluster, pause, site_lag, other };
+Refusal refusal_of(Bytes error);
+
 // The parsed INFO reply of one server.
 struct Facts {
   struct Replica {  // as its primary sees it
@@ -26,23 +30,32 @@ struct Facts {
     // The age of the oldest write that the replica lacked at its last acknowledgement, plus any
     // delay of the next acknowledgement. Redis reports only that delay, in whole seconds.
     std::int64_t lag_ms = 0;
+    bool is_unheard = false;  // it has missed several acknowledgements
   };
   struct Site {  // another active site
     std::string name, state;
     std::int64_t lag_ms = 0;
   };
+  struct LinkError {               // of a link that is failing now
+    std::string peer, name, text;  // `name` is that of the group or the site
+  };
   std::string run_id = {}, version = {}, zone = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
   bool is_replica = false, is_linked = false, is_loading = false;
-  std::string copy_error{};       // why a replica cannot stay in sync, as in "cannot apply ..."
-  std::string dropped_file = {};  // the file that holds writes that a new primary lacked
-  std::string primary = {};       // the address of a replica's primary
-  BackupAges backup = {};
+  std::string copy_error{};          // why a replica cannot stay in sync, as in "cannot apply ..."
+  std::string dropped_file = {};     // the file that holds writes that a new primary lacked
+  std::string primary = {};          // the address of a replica's primary
+  std::string disk_error = {};       // as in "cannot write its append-only file"
+  std::string refused_replica = {};  // the address of a replica that cannot hold its data
+  std::vector<LinkError> link_errors = {};
+  std::optional<BackupAges> backup = {};  // if a backup program has reported to it
   std::vector<Replica> replicas = {};
   std::vector<Replica> relays = {};  // programs that replicate from it but keep no copy
   std::string site = {};             // its name as an active site
   std::vector<Site> sites = {};
+  bool has_aof = true, lacks_site_data = false;
+  bool is_tilted = false;       // a Sentinel that distrusts its clock, and so does not act
   std::int64_t priority = 100;  // 0: as a replica, it is never promoted automatically
   bool needs_replica = false;   // min-replicas-to-write is set
   bool needs_lease = false;     // it accepts writes only while most of its Sentinels answer
@@ -60,9 +73,13 @@ struct Facts {
   // still has every write that it acknowledged.
   std::string voter = {}, voters = {};
   bool is_complete = false;
-  bool is_in_quorum_mode = false;
+  bool is_in_quorum_mode = false, is_elected = false;
+
+  const LinkError* link_error(Bytes peer) const;  // null if there is none
 };
 Facts read_info(Bytes text);
+// Splits a list at blanks and commas.
+std::vector<std::string> words_in(Bytes text);
 
 // One command in the reply to INFO commandstats latencystats.
 struct CommandStats {
@@ -81,6 +98,8 @@ struct Watched {
   std::int64_t quorum = 0;
   std::string flags = {}, run_id = {};
   bool is_linked = false;  // a replica is connected to its primary
+  bool is_reached = true;  // the Sentinel is connected to it, and gets valid replies in time
+  std::string missing_rights = {};  // of the Sentinel's user on that server
 };
 std::vector<Watched> read_watched(const resp::Value& reply);
 

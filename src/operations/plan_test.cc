@@ -16,15 +16,17 @@ struct DashboardPlan : testing::Test {
   std::string version = "banyan_version:1\n", slots_of_a = "0-9999", slots_of_b = "10000-16383";
 
   void look() {
-    survey.on_cluster_nodes("a:1",
-                            fmt::format("A a:1@2 myself,master - 0 0 1 connected {}\n"
-                                        "B b:1@2 master - 0 0 2 connected {}\n"
-                                        "C c:1@2 slave A 0 0 1 connected\n",
-                                        slots_of_a, slots_of_b),
-                            1000);
+    survey.on_cluster_nodes(
+        "a:1",
+        read_cluster_nodes(fmt::format("A a:1@2 myself,master - 0 0 1 connected {}\n"
+                                       "B b:1@2 master - 0 0 2 connected {}\n"
+                                       "C c:1@2 slave A 0 0 1 connected\n",
+                                       slots_of_a, slots_of_b)),
+        1000);
     for (const char* primary : {"a:1", "b:1"})
-      survey.on_info(primary, fmt::format("role:master\nrun_id:{}\n{}", primary, version), 1000);
-    survey.on_info("c:1", "role:slave\nrun_id:c\nmaster_host:a\nmaster_port:1\n", 1000);
+      survey.on_info(primary,
+                     read_info(fmt::format("role:master\nrun_id:{}\n{}", primary, version)), 1000);
+    survey.on_info("c:1", read_info("role:slave\nrun_id:c\nmaster_host:a\nmaster_port:1\n"), 1000);
     survey.conclude(1000);
   }
   // As GETSLOTMIGRATIONS has it.
@@ -110,7 +112,7 @@ TEST_F(DashboardPlan, moves_no_slots_while_a_group_has_no_known_primary) {
   slots_of_b = "0-99 10000-16383";
   look();
   for (const char* each : {"a:1", "c:1"})
-    survey.on_info(each, fmt::format("role:slave\nrun_id:{}\n", each), 1000);
+    survey.on_info(each, read_info(fmt::format("role:slave\nrun_id:{}\n", each)), 1000);
   survey.conclude(1000);
   ASSERT_EQ(survey.find_group("a:1")->primary, "");
   for (const Result<Plan>& refused :

@@ -13,12 +13,6 @@ constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
 constexpr UnixMs kForgetDeparted = 4'000;
 
-// Removes the final period, so that the error can be quoted inside a sentence.
-Bytes without_stop(Bytes error) {
-  if (error.ends_with('.')) error.remove_suffix(1);
-  return error;
-}
-
 std::vector<std::pair<int, int>> gaps_between(std::vector<std::pair<int, int>> owned) {
   std::ranges::sort(owned);
   std::vector<std::pair<int, int>> gaps;
@@ -32,6 +26,20 @@ std::vector<std::pair<int, int>> gaps_between(std::vector<std::pair<int, int>> o
 }
 
 }  // namespace
+
+std::optional<bool> Node::reaches(const std::string& address) const {
+  if (facts.link_error(address) != nullptr) return false;
+  const auto found = links.find(address);
+  return found == links.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::set<std::string> Node::missed_peers() const {
+  std::set<std::string> peers;
+  for (const Facts::LinkError& failure : facts.link_errors) peers.insert(failure.peer);
+  for (const auto& [peer, works] : links)
+    if (!works) peers.insert(peer);
+  return peers;
+}
 
 std::string machine_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
 
@@ -88,7 +96,6 @@ void Survey::forget_group(const std::string& name) {
   given_.erase(name);
   listed_.erase(name);
   named_primaries_.erase(name);
-  quorums_.erase(name);
   std::erase_if(given_names_, [&](const auto& entry) {
     return entry.second.label == name || entry.second.watches.contains(name);
   });
@@ -125,11 +132,6 @@ std::string Survey::primary_of(const std::string& group) const {
   return "";
 }
 
-std::int64_t Survey::quorum_of(const std::string& watched_as) const {
-  const auto found = quorums_.find(watched_as);
-  return found == quorums_.end() ? 0 : found->second;
-}
-
 bool Survey::has_replica_in_sync(const std::string& primary) const {
   const Group* const group = find_group(primary);
   return group != nullptr && std::ranges::any_of(group->nodes, [this](const std::string& address) {
@@ -163,14 +165,14 @@ void Survey::set_state(Node& node, Node::State state, UnixMs now) {
   node.state = state;
 }
 
-void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
+void Survey::on_info(const std::string& address, Facts facts, UnixMs now) {
   const auto found = nodes_.find(address);
   if (found == nodes_.end()) return;
   Node& node = found->second;
-  node.facts = read_info(info);
+  node.facts = std::move(facts);
   node.heard = now;
   node.error.clear();
-  node.refusal.clear();
+  node.refuses_login = false;
   if (node.is_member && !node.is_up()) node.primary_since = 0;  // it may have been replaced
   set_state(node, Node::State::up, now);
   learn_kind(node);
@@ -191,6 +193,7 @@ void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
     Node& replica = has_map ? known->second : name(each.address, now);
     replica.behind = std::max<std::int64_t>(node.facts.offset - each.offset, 0);
     replica.lag_ms = replica.behind == 0 ? 0 : each.lag_ms;
+    replica.is_unheard = each.is_unheard;
     if (has_map || replica.heard != 0) continue;
     replica.facts.is_replica = true;
     replica.facts.primary = address;
@@ -248,8 +251,8 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
   build_groups();  // groups must not refer to a removed node
 }
 
-void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
-  const std::vector<ClusterNode> all = read_cluster_nodes(text);
+void Survey::on_cluster_nodes(const std::string& from, const std::vector<ClusterNode>& all,
+                              UnixMs now) {
   std::int64_t epoch = 0;
   for (const ClusterNode& each : all) epoch = std::max(epoch, each.epoch);
   if (epoch < map_epoch_ && now < map_time_ + kMapStale) return;  // this node's view is stale
@@ -277,28 +280,39 @@ void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
   unowned_ = gaps_between(std::move(owned));
 }
 
-void Survey::on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
-                        UnixMs now) {
-  const auto watches = [&](const auto& entry) { return entry.second.watches.contains(group); };
-  if (std::ranges::none_of(nodes_, watches)) return;  // the group was forgotten meanwhile
-  map_time_ = now;
-  for (const Watched& each : read_watched(reply)) {
-    if (!parse_address(each.address)) continue;
-    Node& node = name(each.address, now);
-    node.is_called_down = each.is_down;
-    node.is_sentinel = are_sentinels;
-    if (are_sentinels) {
-      node.watches.insert(group);
-    } else {
-      node.watched_as = group;
-      // A group keeps the name that it has in a SlotMap.
-      if (slot_count_ == 0 || (given_.contains(group) && !is_in_listed_group(node)))
-        node.label = group;
-    }
-    if (each.quorum == 0) continue;
-    quorums_[group] = each.quorum;
-    named_primaries_[group] = each.address;
+void Survey::on_report(const std::string& address, Report report, UnixMs now) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  Node& node = found->second;
+  node.links.clear();
+  for (const ClusterNode& each : std::exchange(report.known, {}))
+    if (const auto peer = nodes_.find(each.address);  // a former node may have had its address
+        peer != nodes_.end() && peer->second.id == each.id && !each.is_self)
+      node.links[each.address] = each.is_connected && !each.has_failed && !each.is_suspected;
+  node.report = std::move(report);
+  for (const auto& [group, watch] : node.report.watches) {
+    if (!node.watches.contains(group)) continue;  // the group was forgotten meanwhile
+    for (const Watched& each : watch.all())
+      node.links.try_emplace(each.address, true).first->second &= each.is_reached;
+    map_time_ = now;
+    named_primaries_[group] = watch.primary.address;
+    learn_watched(group, watch.primary, false, now);
+    for (const Watched& each : watch.replicas) learn_watched(group, each, false, now);
+    for (const Watched& each : watch.sentinels) learn_watched(group, each, true, now);
   }
+}
+
+void Survey::learn_watched(const std::string& group, const Watched& entry, bool is_sentinel,
+                           UnixMs now) {
+  // A relay is listed with port 0.
+  if (!parse_address(entry.address) || entry.address.ends_with(":0")) return;
+  Node& node = name(entry.address, now);
+  node.is_called_down = entry.is_down;
+  node.is_sentinel = is_sentinel;
+  if (is_sentinel) return void(node.watches.insert(group));
+  node.watched_as = group;
+  // A group keeps the name that it has in a SlotMap.
+  if (slot_count_ == 0 || (given_.contains(group) && !is_in_listed_group(node))) node.label = group;
 }
 
 // The message has the form "10.0.0.1,26379,id,epoch,group,...".
@@ -333,17 +347,19 @@ void Survey::on_slot_map(const topology::SlotMap& map) {
   build_groups();
 }
 
-void Survey::on_refusal(const std::string& address, const std::string& error) {
-  if (const auto found = nodes_.find(address); found != nodes_.end())
-    found->second.refusal = without_stop(error);
-}
-
-void Survey::on_failure(const std::string& address, const std::string& why, UnixMs now) {
+void Survey::on_failure(const std::string& address, Bytes why, UnixMs now, bool refuses_login) {
   const auto found = nodes_.find(address);
   if (found == nodes_.end()) return;
-  found->second.error = without_stop(why);
+  if (why.ends_with('.')) why.remove_suffix(1);
+  found->second.error = why;
+  found->second.refuses_login = refuses_login;
   if (found->second.state != Node::State::down)
     set_state(found->second, Node::State::unreachable, now);
+}
+
+void Survey::on_machine(const std::string& address, const std::string& machine) {
+  if (const auto found = nodes_.find(address); found != nodes_.end())
+    found->second.machine = machine;
 }
 
 void Survey::on_removed(const std::string& address, UnixMs when) {
@@ -366,7 +382,17 @@ void Survey::conclude(UnixMs now) {
                           is_named_primary(address);
     if (has_role && !node.is_sentinel) (void)group_of(node, 0);
   }
+  name_voters(now);
   build_groups();
+  remember_backups(now);
+}
+
+void Survey::give_up_waiting(Bytes why, UnixMs now) {
+  for (int pass = 0; pass < 2; ++pass) {  // the first may find voters
+    for (auto& [address, node] : nodes_)
+      if (node.state == Node::State::waiting) on_failure(address, why, now);
+    conclude(now);
+  }
 }
 
 void Survey::forget(UnixMs now) {
@@ -377,6 +403,10 @@ void Survey::forget(UnixMs now) {
       node.named = now;
   std::erase_if(nodes_, [&](const auto& entry) {
     const Node& node = entry.second;
+    // The other Sentinels stop naming a silent one when the operator has reset them.
+    if (node.is_sentinel && !node.is_given && !node.is_up() &&
+        node.named + kForgetDeparted < map_time_)
+      return true;
     if (kind_ == Kind::servers || node.is_sentinel || is_in_listed_group(node))
       return !node.is_given && std::max(node.heard, node.named) + kForgetSilent < now;
     // A cluster that has all its slots without naming a silent node has removed it, or knows it by
@@ -417,15 +447,22 @@ void Survey::recall_given_names(UnixMs now) {
 void Survey::classify_silent_nodes() {
   for (auto& [address, node] : nodes_) {
     if (node.is_up() || node.state == Node::State::waiting) continue;
-    bool is_missed = node.is_called_down;
+    bool is_missed = false, is_reached = false;
     for (const auto& [other_address, other] : nodes_) {
-      if ((kind_ != Kind::servers && !is_in_listed_group(node)) || !other.is_up()) continue;
+      if (!other.is_up()) continue;
+      if (const std::optional<bool> reaches = other.reaches(address))
+        (*reaches ? is_reached : is_missed) = true;
+      if (kind_ != Kind::servers && !is_in_listed_group(node)) continue;
       const auto& replicas = other.facts.replicas;
       is_missed |= other.facts.primary == address && !other.facts.is_linked;
-      is_missed |= node.facts.primary == other_address &&
+      const bool should_follow =
+          node.facts.primary == other_address ||
+          (other.facts.is_elected && std::ranges::count(words_in(other.facts.voters), address) > 0);
+      is_missed |= should_follow &&
                    std::ranges::find(replicas, address, &Facts::Replica::address) == replicas.end();
     }
-    node.state = is_missed ? Node::State::down : Node::State::unreachable;
+    const bool is_down = node.is_called_down || (is_missed && !is_reached);
+    node.state = is_down && !node.refuses_login ? Node::State::down : Node::State::unreachable;
   }
 }
 

@@ -3,8 +3,8 @@
 // Vocabulary   A *group* is a primary with its replicas; a node keeps its *place* in the group when
 //              roles change. A node that does not answer is *down* if other nodes confirm that, and
 //              otherwise *unreachable* from here. A *machine* is identified by a host name or an IP
-//              address. A group is *listed* if a SlotMap names its servers instead of its
-//              Sentinels.
+//              address, unless the platform names it. A group is *listed* if a SlotMap names its
+//              servers instead of its Sentinels.
 // Invariants   A replica is in the group of its primary, and a primary stays in the group in which
 //              it was. Nodes are discovered from the reports of other nodes, and are forgotten when
 //              the nodes that should know them no longer report them.
@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "client/router.h"
-#include "operations/answers.h"
+#include "operations/report.h"
 #include "topology/slot_map.h"
 
 namespace banyan::dashboard {
@@ -27,9 +27,9 @@ namespace banyan::dashboard {
 struct Node {
   enum class State : std::uint8_t { waiting, up, unreachable, down };
   State state = State::waiting;
-  std::string error = {};    // why it is not up
-  std::string refusal = {};  // its last error reply to a command other than INFO
-  UnixMs since = 0;          // when it entered this state
+  std::string error = {};      // why it is not up
+  bool refuses_login = false;  // it runs, but `error` is its reply
+  UnixMs since = 0;            // when it entered this state
   UnixMs heard = 0, named = 0;
   bool is_sentinel = false, is_given = false;  // `is_given`: the user named it
   bool is_called_down = false;
@@ -38,6 +38,9 @@ struct Node {
   // server that claims to be the primary of a listed group has been replaced, and has old data.
   bool is_member = false;
   Facts facts = {};
+  Report report = {};                      // without `known`, which is large
+  std::map<std::string, bool> links = {};  // whether each link that its report lists works
+  std::string machine = {};                // according to the platform
   std::string id = {};                 // its cluster ID or, with a SlotMap, the name of its group
   std::set<std::string> watches = {};  // the groups that a Sentinel monitors
   std::string label = {};              // the name under which a server's group is shown
@@ -47,9 +50,14 @@ struct Node {
   std::size_t group = 0;               // 0: not known yet
   // The lag of a replica in bytes and in time, as its primary last reported it.
   std::optional<std::int64_t> behind = {}, lag_ms = {};
+  bool is_unheard = false;       // by its primary, although the link may still seem to be up
   bool has_no_failover = false;  // cluster-replica-no-failover is set
 
   bool is_up() const { return state == State::up; }
+  bool is_following() const { return facts.is_linked && !is_unheard; }
+  // Returns whether its own link to that node works, or nothing if it does not say.
+  std::optional<bool> reaches(const std::string& address) const;
+  std::set<std::string> missed_peers() const;  // all nodes that it does not reach
 };
 
 struct Group {
@@ -82,23 +90,30 @@ class Survey {
   // The number of slots of the cluster or the SlotMap; 0 if keys are not distributed by slots.
   std::uint32_t slots() const { return slot_count_; }
   bool has_map() const { return map_time_ != 0; }
-  // Returns how many Sentinels must agree that the primary of this group is down; 0: not known.
-  std::int64_t quorum_of(const std::string& watched_as) const;
+  // In a cluster, a primary without slots serves no keys.
+  bool serves_keys(const Group& group) const {
+    return kind_ != Kind::cluster || !group.slots.empty();
+  }
+  const Node* leader_of(const Group& group) const;  // its primary if that answers, or else null
+  // A primary that replaces another, or restarts, has no report from a backup program that has
+  // stopped. The last report is then used, and grows older.
+  std::optional<BackupAges> backup_of(const Group& group) const;
 
   // These are called when a node has replied or failed to reply.
-  void on_info(const std::string& address, Bytes info, UnixMs now);
-  void on_cluster_nodes(const std::string& from, Bytes text, UnixMs now);
-  // `group` is the group about which the Sentinel was asked.
-  void on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
-                  UnixMs now);
+  void on_info(const std::string& address, Facts facts, UnixMs now);
+  void on_report(const std::string& address, Report report, UnixMs now);
+  // Takes the nodes and slots of a cluster from one of its members.
+  void on_cluster_nodes(const std::string& from, const std::vector<ClusterNode>& all, UnixMs now);
   void on_hello(Bytes message, UnixMs now);  // a message that a Sentinel has published
   void on_slot_map(const topology::SlotMap& map);
-  void on_refusal(const std::string& address, const std::string& error);
-  void on_failure(const std::string& address, const std::string& why, UnixMs now);
+  void on_failure(const std::string& address, Bytes why, UnixMs now, bool refuses_login = false);
+  void on_machine(const std::string& address, const std::string& machine);
   // Forgets the node, unless it has answered since.
   void on_removed(const std::string& address, UnixMs when);
   // Derives states and groups from the events so far. This may remove nodes.
   void conclude(UnixMs now);
+  // Ends a survey that is made only once. The nodes that have not been asked count as unreachable.
+  void give_up_waiting(Bytes why, UnixMs now);
 
  private:
   void add_given(const client::Origin& origin);
@@ -106,6 +121,9 @@ class Survey {
   bool is_in_listed_group(const Node& node) const;
   void forget_group(const std::string& name);
   void learn_kind(Node& node);
+  void learn_watched(const std::string& group, const Watched& entry, bool is_sentinel, UnixMs now);
+  void name_voters(UnixMs now);
+  void remember_backups(UnixMs now);
   Node& name(const std::string& address, UnixMs now);
   void set_state(Node& node, Node::State state, UnixMs now);
   const std::string& mapped_replica(const std::string& primary, const std::string& listed) const;
@@ -137,8 +155,14 @@ class Survey {
   UnixMs map_time_ = 0;          // when a complete list of nodes was last received
   std::set<std::string> given_;  // the names of the groups that the user gave
   std::map<std::string, std::string> named_primaries_;  // by group, according to the Sentinels
-  std::map<std::string, std::int64_t> quorums_;         // by group, according to the Sentinels
   std::map<std::string, std::vector<std::pair<int, int>>> mapped_slots_;  // by a group's name
+  struct LastBackup {
+    BackupAges ages;
+    UnixMs time;           // to which the ages refer
+    UnixMs primary_since;  // with `run_id`, identifies the term of the primary that reported them
+    std::string run_id;
+  };
+  std::map<std::size_t, LastBackup> backups_;  // by group
 };
 
 std::string machine_of(const std::string& address);

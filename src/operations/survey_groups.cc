@@ -53,6 +53,55 @@ void Survey::build_groups() {
   }
 }
 
+// A voter that follows nobody is known only from the lists of the others. These lists are used
+// last, because they may have another name for a server that is about to answer.
+void Survey::name_voters(UnixMs now) {
+  if (kind_ == Kind::cluster) return;
+  std::map<std::string, std::size_t> unclaimed;  // the group of each
+  for (const auto& [address, node] : nodes_) {
+    if (node.state == Node::State::waiting) return;
+    if (node.is_up())
+      for (const std::string& voter : words_in(node.facts.voters)) unclaimed[voter] = node.group;
+  }
+  for (const auto& [address, node] : nodes_)
+    if (node.facts.voter != address) unclaimed.erase(node.facts.voter);
+  for (const auto& [voter, group] : unclaimed) {
+    if (!parse_address(voter)) continue;
+    Node& node = name(voter, now);
+    if (node.heard == 0 || node.facts.is_in_quorum_mode) node.group = group;
+  }
+}
+
+void Survey::remember_backups(UnixMs now) {
+  std::erase_if(backups_, [&](const auto& entry) { return !groups_.contains(entry.first); });
+  for (const auto& [number, group] : groups_) {
+    const Node* const primary = leader_of(group);
+    if (primary != nullptr && primary->facts.backup)
+      backups_[number] = {*primary->facts.backup, now, primary->primary_since,
+                          primary->facts.run_id};
+    const auto found = backups_.find(number);
+    if (found == backups_.end()) continue;
+    LastBackup& last = found->second;
+    const std::int64_t passed_s = (now - last.time) / 1000;
+    last.time += passed_s * 1000;
+    last.ages.base_age_s += passed_s;
+    last.ages.log_age_s += passed_s;
+    if (primary != nullptr && !primary->facts.backup && primary->facts.run_id == last.run_id &&
+        primary->primary_since == last.primary_since)
+      backups_.erase(found);  // the report was withdrawn
+  }
+}
+
+std::optional<BackupAges> Survey::backup_of(const Group& group) const {
+  const auto found = backups_.find(nodes_.at(group.nodes.front()).group);
+  return found == backups_.end() ? std::nullopt : std::optional(found->second.ages);
+}
+
+const Node* Survey::leader_of(const Group& group) const {
+  const auto found = nodes_.find(group.primary);
+  return found != nodes_.end() && found->second.is_up() ? &found->second : nullptr;
+}
+
 bool Survey::is_named_primary(const std::string& address) const {
   return std::ranges::any_of(named_primaries_,
                              [&](const auto& named) { return named.second == address; });
@@ -78,10 +127,11 @@ std::string Survey::watched_name_of(const Group& group) const {
 }
 
 // Several nodes may claim to be the primary. A node that answers is preferred, then one that the
-// Sentinels name, then the one that became a primary last. In a listed group the member that became
-// a primary first is preferred, because the proxies keep using that one.
+// Sentinels name, then one that voters have elected, then the one that became a primary last. In a
+// listed group the member that became a primary first is preferred, because the proxies keep using
+// that one.
 void Survey::choose_primary(Group& group) const {
-  std::tuple<bool, bool, bool, UnixMs> best{};
+  std::tuple<bool, bool, bool, bool, UnixMs> best{};
   const bool is_listed = listed_.contains(group.name);
   const auto has_slots = [&](const std::string& address) { return slots_.contains(address); };
   const bool has_owner = std::ranges::any_of(group.nodes, has_slots);
@@ -95,6 +145,7 @@ void Survey::choose_primary(Group& group) const {
     const bool is_named =
         (is_named_primary(address) && !group.watched_as.empty()) || has_slots(address);
     const std::tuple rank(is_listed && node.is_member, node.is_up(), is_named,
+                          node.facts.is_elected,
                           is_listed ? -node.primary_since : node.primary_since);
     if (!group.primary.empty() && rank <= best) continue;
     best = rank;

@@ -169,4 +169,4 @@ def test_the_doctor_warns_of_a_site_without_an_append_only_file(nodes: Nodes):
     for node in (ams, fra):
         said = subprocess.run([server_path().with_name("banyan"), "doctor", node.address],
                               capture_output=True, text=True, timeout=60).stdout
-        assert ("site has no append-only file" in " ".join(said.split())) == (node is ams), said
+        assert ("[site_not_durable]" in " ".join(said.split())) == (node is ams), said

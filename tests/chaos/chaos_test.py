@@ -65,6 +65,11 @@ def test_three_sites_keep_their_promises(nodes: Nodes):
                     "cut as-it-was")
 
 
+def test_a_machine_of_which_the_dashboard_says_so_may_fail(nodes: Nodes):
+    holds(nodes, 1, "sentinel one-site aof-always direct no-relay acl-users try-verdict",
+          "banyan-dashboard")
+
+
 def broken_programs(nodes: Nodes, settings: str):
     """Ours, but every data server is started with these settings."""
     folder = nodes.folder / "bin"

@@ -21,7 +21,8 @@ from .workload import Workload
 SERVES, SILENT, EMPTY = "serves", "does not answer writes", "answers reads without having the data"
 # The errors for which the manual says that /health answers 503.
 UNHEALTHY = ("LOADING", "MASTERDOWN", "CLUSTERDOWN", "NOREPLICAS", "MISCONF")
-OUTAGE = re.compile(r"are refused|does not serve|has no connection|No answer")
+OUTAGE = re.compile(
+    r"\[(writes_refused|reads_refused|no_primary|slots_unowned|replica_stale)]|No answer")
 LOOKS = 3  # in a row
 DASHBOARD_DELAY_S = 3  # beyond the failure timeout
 PROXY_DELAY_S = 10  # until the dashboard misses a proxy

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lib.nodes import working_folders
 
-from . import assembly, backups, configuration, copies, restarts, setups, shards
+from . import assembly, backups, configuration, copies, restarts, setups, shards, verdicts
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
 from .member import Kind, Member
@@ -282,4 +282,7 @@ OPERATIONS = Table("operation", [
               run=restarts.restart_twice_after_flush),
     Operation("power-loss-after-slot-move", (*setups.ONE_SITE_OF_OURS, setups.CLUSTERS),
               f"{ALONE} no-persistence", run=restarts.lose_power_after_slot_move),
+    Operation("try-verdict", (*FLUSHED, "short-timeouts"),
+              f"{ALONE} no-persistence replica-reads proxy-with-replica-reads",
+              run=verdicts.try_verdict, weight=2),
 ], least=0)

@@ -29,9 +29,10 @@ class Cutter:
     """Forwards `port` to the target. Directions are "up" (towards the target), "down" (from it)
     and "both". All methods may be called at any time from the test's thread."""
 
-    def __init__(self, target_port: int, host: str = "127.0.0.1"):
+    def __init__(self, target_port: int, host: str = "127.0.0.1",
+                 at: tuple[str, int] | None = None):
         self.target = (host, target_port)
-        self.listener = socket.create_server((host, 0))
+        self.listener = socket.create_server(at or (host, 0))
         self.port = self.listener.getsockname()[1]
         self.lock = threading.Lock()
         self.links: list[_Link] = []

@@ -112,7 +112,7 @@ def test_a_sentinel_group_replaces_its_primary(nodes: Nodes, version=12):
         assert machine.call(6390, "GET", "k") == b"v"
         machine.call(6391, "PING")
         found = machine.shell("banyan doctor 127.0.0.1:26380 || [ $? = 1 ]")
-        assert "All Sentinels for mymaster run on one machine" in found, found
+        assert "If 127.0.0.1 failed" in found, found
     finally:
         machine.close()
 

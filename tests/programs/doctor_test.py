@@ -49,7 +49,7 @@ def test_doctor_names_what_is_wrong_and_the_line_that_mends_it(nodes: Nodes):
     mend = f"redis-cli -p {primary.port} CONFIG SET"
     assert f"{mend} requirepass ..." in said, said
     assert f"{mend} maxmemory " in said, said
-    assert "All replicas run on the machine of their primary" in said, said
+    assert f"If 127.0.0.1 failed, no replica could take over from {primary.address}" in said, said
     primary.call("CONFIG", "SET", "requirepass", "secret", "maxmemory", "1gb")
     assert "REDISCLI_AUTH=..." in banyan("doctor", primary.port, status=1)
     said = banyan("doctor", primary.port, status=1, REDISCLI_AUTH="secret")
@@ -57,7 +57,7 @@ def test_doctor_names_what_is_wrong_and_the_line_that_mends_it(nodes: Nodes):
     primary.stop()
     wait_until(lambda: replica.info("replication")["master_link_status"] == "down", "the link ends")
     said = banyan("doctor", replica.port, primary.address, status=1)
-    assert "This replica has no connection to its primary" in said, said
+    assert f"{replica.address} is disconnected from its primary" in said, said
     assert f"No answer from {primary.address}" in said, said
 
 
@@ -81,9 +81,9 @@ def test_doctor_tells_that_a_quorum_cannot_be_reached(nodes: Nodes):
     primary = nodes.banyan()
     sentinel = start_sentinel(nodes, primary)
     said = banyan("doctor", sentinel.port, status=1)
-    assert "2 Sentinels must agree before g is replaced, but there are only 1" in said, said
+    assert "2 Sentinels must agree before g is replaced, but there are fewer" in said, said
     assert f"sentinel monitor g 127.0.0.1 {primary.port} 2" in said, said
-    assert "g has no replica that could take its place" in said, said
+    assert f"{primary.address} has no replica that could take over" in said, said
 
 
 def test_doctor_names_a_replica_that_a_sentinel_counts_as_down(nodes: Nodes):
@@ -94,7 +94,7 @@ def test_doctor_names_a_replica_that_a_sentinel_counts_as_down(nodes: Nodes):
     wait_until(lambda: sentinel.call("SENTINEL", "REPLICAS", "g"), "it knows the replica", 20)
     replica.kill()
     wait_until(lambda: "s_down" in str(sentinel.call("SENTINEL", "REPLICAS", "g")), "it is down")
-    assert f"{replica.address} of g counts as down" in banyan("doctor", sentinel.port, status=1)
+    assert f"{replica.address} is down" in banyan("doctor", sentinel.port, status=1)
 
 
 def test_doctor_tells_what_voters_lack(nodes: Nodes):
@@ -104,7 +104,7 @@ def test_doctor_tells_what_voters_lack(nodes: Nodes):
     wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
                            for node in group.nodes), "all voters are complete", 20)
     said = banyan("doctor", "127.0.0.1", leader.port, status=None)
-    assert "voter" not in said, said
+    assert "[voter" not in said and "[few_voters]" not in said, said
     last.call("CONFIG", "SET", "appendfsync", "everysec")
     said = banyan("doctor", leader.port, status=1)
     assert (f"redis-cli -h 127.0.0.1 -p {last.port} CONFIG SET appendonly yes appendfsync always"
@@ -113,12 +113,11 @@ def test_doctor_tells_what_voters_lack(nodes: Nodes):
     last.settings["repl-voters"] = [node.address for node in group.nodes[1:]]
     last.start()
     said = banyan("doctor", leader.port, status=1)
-    assert f"the list of {last.address} lacks {leader.address}." in said, said
+    assert f"The repl-voters of {last.address} differ" in said, said
     last.kill()
     said = banyan("doctor", leader.port, status=1)
-    assert ("2 of 3 voters answer and 2 are required, so writes will be refused if one more fails"
-            in said), said
-    assert f"systemctl restart banyan     # on the machine of {last.address}" in said, said
+    assert "2 of 3 voters answer, and 2 are required" in said, said
+    assert f"{last.address} is down" in said, said
 
 
 def test_doctor_asks_the_voters_that_a_cluster_names(nodes: Nodes):
@@ -126,15 +125,15 @@ def test_doctor_asks_the_voters_that_a_cluster_names(nodes: Nodes):
                                         appendfsync="always", cluster_node_timeout=5000)
     wait_voters([primary, *replicas])
     said = banyan("doctor", "127.0.0.1", primary.port, status=None)
-    assert "voter" not in said, said
+    assert "[voter" not in said and "[few_voters]" not in said, said
     replicas[0].kill()
     said = banyan("doctor", "127.0.0.1", primary.port, status=1)
-    assert "2 of 3 voters answer" in said and f"machine of {replicas[0].address}" in said, said
+    assert "2 of 3 voters answer" in said and f"  {replicas[0].address} is down" in said, said
 
 
 def test_the_doctor_reports_a_site_without_a_link(nodes: Nodes):
     sites = Sites(nodes)
-    ams, finding = sites.nodes[0], "no working link to the site fra"
+    ams, finding = sites.nodes[0], "has no link to the site fra"
     assert finding not in banyan("doctor", ams.address, status=None)
     sites.cut()
     wait_until(lambda: ams.info("active")["active_state"] == "down", "the link is down", 30)
@@ -147,3 +146,24 @@ def test_the_doctor_quotes_why_a_replica_cannot_connect(nodes: Nodes):
     replica.call("REPLICAOF", "127.0.0.1", primary.port)
     wait_until(lambda: "master_link_error" in replica.info("replication"), "the login fails")
     assert "rejected the login" in banyan("doctor", replica.address, status=1)
+
+
+def test_the_doctor_finds_the_sentinels_of_a_server_that_it_reaches_by_its_socket(nodes: Nodes):
+    socket = nodes.folder / "s.sock"
+    primary = nodes.banyan(unixsocket=socket)
+    sentinel = start_sentinel(nodes, primary)
+    wait_until(lambda: primary.info()["pubsub_channels"] == "1", "the Sentinel has subscribed")
+    primary.call("CONFIG", "SET", "requirepass", "secret")  # the Sentinel has none
+    said = banyan("doctor", socket, status=1, REDISCLI_AUTH="secret")
+    assert f"{sentinel.address} knows 1, including itself. [quorum_too_high]" in said, said
+
+
+def test_the_doctor_does_not_judge_what_it_cannot_see(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan(replica_announce_ip="127.0.0.2", bind="*")
+    replica.follow(primary)
+    assert "Unknown" not in banyan("doctor", primary.port, status=None)
+    replica.call("CONFIG", "SET", "requirepass", "another")
+    said = banyan("doctor", primary.port, status=None)
+    assert f"Unknown: 127.0.0.2:{replica.port} refuses the login from here." in said, said
+    assert "Nothing is wrong" not in said, said
+    assert all(line.startswith("  Unknown: ") for line in said.splitlines() if line.endswith("]"))

@@ -144,7 +144,8 @@ void after_asking_for_slots(const Call& call, const std::function<void()>& next)
     call.context.caller.call(primary, {{"CLUSTER", "NODES"}},
                              [&survey, &loop, primary, missing, finish](const auto& replies) {
                                if (replies && !replies->front().is_error())
-                                 survey.on_cluster_nodes(primary, replies->front().text,
+                                 survey.on_cluster_nodes(primary,
+                                                         read_cluster_nodes(replies->front().text),
                                                          loop.unix_ms());
                                loop.call_after(--*missing == 0 ? 0us : kGrace, finish);
                              });

@@ -67,7 +67,7 @@ void ApiContext::on_refresh(const std::string& events) {
   if (!events.empty()) send(events);
   keeper.keep_activity();
   history_file.keep();
-  notifier.look(board.survey(), board.assessment(), env.main_loop().now(), env.unix_ms());
+  notifier.look(board.survey(), board.verdict(), env.main_loop().now(), env.unix_ms());
   board.set_proxies(proxies.views());
   board.set_alert_receivers(
       json::Fragment([this](json::Writer& out) { notifier.write_receivers(out); }));

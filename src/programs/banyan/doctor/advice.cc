@@ -124,100 +124,8 @@ void advise_on_access(const Node& node, Advices& to) {
        set(node, "requirepass", "...")});
 }
 
-std::string log_command(const Node& node) {
-  const std::string& log = field(node.settings, "logfile");
-  return log.empty() ? "journalctl -u " + (node.service.empty() ? "banyan" : node.service)
-                     : "tail " + log;
-}
-
-// For a refusal without a specific remedy, the user is referred to the log.
-std::string remedy_for_refusal(const Node& node, Bytes refusal) {
-  const Bytes code = refusal.substr(0, refusal.find(' '));
-  if (code == "OOM")
-    return set(node, "maxmemory", "...") + "     # or delete keys, or set a maxmemory-policy";
-  if (code == "MISCONF") return "df -h " + field(node.settings, "dir") + "; " + log_command(node);
-  if (code == "CLUSTERDOWN") return "redis-cli --cluster check " + node.address.to_string();
-  if (code == "PAUSED")
-    return node.cli() + " INFO clients     # paused_reason shows why it is paused";
-  if (code == "SITELAG") return node.cli() + " ACTIVE STATUS     # shows which site lags";
-  if (code == "NOREPLICAS" && is(node.info, "primary_lease_left_ms", "0"))
-    return "banyan doctor SENTINEL:PORT     # a majority of the Sentinels must reach this server";
-  if (code == "NOREPLICAS" || code == "BEHIND")
-    return node.cli() + " INFO replication; " + log_command(node);
-  return log_command(node);
-}
-
-// Reports the refusals that the server shows in INFO. Redis, Valkey and earlier versions of Banyan
-// show none, but earlier versions do report their lease and their majority.
-void advise_on_service(const Node& node, Advices& to) {
-  const auto report = [&](Bytes problem, const std::string& refusal) {
-    to.push_back({fmt::format("{}: {}{}", problem, refusal, refusal.ends_with('.') ? "" : "."),
-                  remedy_for_refusal(node, refusal)});
-  };
-  const std::string& of_reads = field(node.info, "reads_refusal");
-  const std::string& of_writes = field(node.info, "writes_refusal");
-  const bool refuses_writes = is(node.info, "role", "master") && !of_writes.empty();
-  if (refuses_writes && of_reads == of_writes)
-    return report("Reads and writes are refused", of_writes);
-  if (!of_reads.empty()) report("This server does not serve reads", of_reads);
-  if (refuses_writes) report("Writes are refused", of_writes);
-  if (node.info.contains("serves_writes") || !is(node.info, "role", "master")) return;
-  if (is(node.info, "primary_lease_left_ms", "0"))
-    report("Writes are refused", "NOREPLICAS This primary holds no lease");
-  else if (is(node.info, "quorum_majority", "0"))
-    report("Writes are refused", "NOREPLICAS No majority of the voters follows this primary");
-}
-
-// Reports the failures that the server shows in INFO.
-void advise_on_failures(const Node& node, Advices& to) {
+void advise_on_clients(const Node& node, Advices& to) {
   const Fields& info = node.info;
-  const std::string read_log = log_command(node);
-  if (is(info, "rdb_last_bgsave_status", "err"))
-    to.push_back(
-        {"The last snapshot failed, and writes are refused until one succeeds (unless "
-         "stop-writes-on-bgsave-error is no).",
-         "df -h " + field(node.settings, "dir") + "; " + read_log});
-  if (is(info, "aof_last_write_status", "err"))
-    to.push_back({"The append-only file could not be written.",
-                  "df -h " + field(node.settings, "dir") + "; " + read_log});
-  if (is(info, "aof_last_bgrewrite_status", "err"))
-    to.push_back({"The append-only file could not be rewritten, so it keeps growing.",
-                  "df -h " + field(node.settings, "dir") + "; " + read_log});
-  if (info.contains("replica_failed_write"))
-    to.push_back({fmt::format("This replica could not apply {}. It does not count as a copy until "
-                              "it has loaded a new snapshot.",
-                              field(info, "replica_failed_write")),
-                  read_log});
-  if (info.contains("master_sync_error"))
-    to.push_back({fmt::format("This replica cannot load the snapshot of its primary: {}",
-                              field(info, "master_sync_error")),
-                  read_log});
-  if (info.contains("refused_replica0"))
-    to.push_back({fmt::format("The replica at {} cannot hold the data of this server. It receives "
-                              "no writes and does not count as a copy.",
-                              field(info, "refused_replica0")),
-                  read_log});
-  if (!field(info, "dropped_writes_file").empty())
-    to.push_back({fmt::format("The file {} in the data directory has writes that a new primary did "
-                              "not have, or values that have lost against those of another site. "
-                              "Recover what you need from it, and then delete it.",
-                              field(info, "dropped_writes_file")),
-                  read_log});
-  if (info.contains("master_copy_refused"))
-    to.push_back(
-        {"This replica has writes that its primary lacks, and waits for a failover. If none comes, "
-         "it saves them to a file and copies the primary. To make it do that now, repeat "
-         "REPLICAOF.",
-         read_log});
-  else if (is(info, "master_link_status", "down"))
-    to.push_back({fmt::format("This replica has no connection to its primary {}:{}, so its data "
-                              "are becoming stale.{}",
-                              field(info, "master_host"), field(info, "master_port"),
-                              info.contains("master_link_error")
-                                  ? " Its last attempt ended with this message: " +
-                                        field(info, "master_link_error")
-                                  : ""),
-                  read_log});
   if (number(info, "rejected_connections") > 0)
     to.push_back(
         {fmt::format(
@@ -257,12 +165,9 @@ void advise_on_machine(const Machine& machine, const Node& node, Advices& to) {
   advise_on_disk(node, to);
 }
 
-void advise_on_node(const Machine& machine, const Node& node, Advices& to) {
-  advise_on_service(node, to);
+void advise_on_node(const Node& node, Advices& to) {
   advise_on_access(node, to);
-  advise_on_failures(node, to);
-  advise_on_copies(machine, node, to);
-  advise_on_sites(node, log_command(node), to);
+  advise_on_clients(node, to);
 }
 
 }  // namespace banyan::doctor

@@ -7,10 +7,12 @@
 
 #include "base/number.h"
 #include "config/include_paths.h"
+#include "operations/judge.h"
 #include "options/parse.h"
 #include "options/passwords.h"
 #include "options/render.h"
 #include "programs/banyan/doctor/advice.h"
+#include "programs/banyan/doctor/surroundings.h"
 #include "programs/banyan/doctor/target.h"
 
 namespace banyan::doctor {
@@ -22,6 +24,9 @@ constexpr std::size_t kFilesMax = 1000;
 // Their files hold options, not server settings.
 constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};
 
+using dashboard::Finding;
+using dashboard::Level;
+
 class Examination {
  public:
   Examination(Env& env, Loop& loop, options::Words words)
@@ -31,7 +36,8 @@ class Examination {
   void examine_machine() {
     report([&](Advices& to) { advise_on_machine(machine_, {}, to); });
   }
-  bool has_found() const { return !reported_.empty(); }
+  // The worst level of all that was reported.
+  Level level() const { return level_; }
 
  private:
   // Passwords are removed, because the user may have given a URL with one instead of an address.
@@ -41,13 +47,15 @@ class Examination {
     Advices found;
     advise(found);
     for (const Advice& each : found)
-      if (reported_.insert(each.problem).second)
-        print(fmt::format("  {}\n      {}\n", each.problem, each.remedy));
+      report(Level::warn, each.problem, fmt::format("  {}\n      {}\n", each.problem, each.remedy));
+  }
+  void report(Level level, const std::string& problem, Bytes lines) {
+    level_ = std::max(level_, level);
+    if (reported_.insert(problem).second) print(lines);
   }
   void report_unreachable(const Target& target, const Error& why);
   void examine_server(const Target& target, RemoteServer& server, Node node);
-  std::vector<Voter> ask_voters(const Target& target, const Node& node);
-  void examine_sentinel(RemoteServer& server, const Node& node);
+  void examine_deployment(const Target& target, const Fields& info);
 
   Env& env_;
   Loop& loop_;
@@ -55,6 +63,8 @@ class Examination {
   const Machine machine_;
   std::set<std::string>
       reported_;  // problems already printed; several servers may have the same one
+  std::set<std::string> surveyed_;  // the run ids of the servers in the deployments examined so far
+  Level level_ = Level::fine;
 };
 
 // Whether clients without a user name need a password.
@@ -109,78 +119,32 @@ void Examination::examine(const Target& target) {
                 !target.access.address.path.empty() || machine_.is_own(target.access.address.host),
             .info = *info};
   report([&](Advices& to) { advise_on_address_conflict(node, to); });
-  if (field(*info, "redis_mode") == "sentinel") return examine_sentinel(server, node);
-  examine_server(target, server, std::move(node));
+  if (field(*info, "redis_mode") != "sentinel") examine_server(target, server, std::move(node));
+  if (!surveyed_.contains(field(*info, "run_id"))) examine_deployment(target, *info);
 }
 
 void Examination::examine_server(const Target& target, RemoteServer& server, Node node) {
   node.settings = server.config("*").value_or(Fields{});
   node.needs_login = needs_login(server, node.settings);
   if (!node.file.empty()) node.clients_wanted = target.loaded.settings.network.clients_max;
-  if (field(node.info, "cluster_enabled") == "1") {
-    if (const auto state = server.ask({"CLUSTER", "INFO"})) node.info.merge(fields_in(state->text));
-    if (const auto nodes = server.ask({"CLUSTER", "NODES"})) node.cluster_nodes = nodes->text;
-  }
   if (node.is_local) {
     node.process = inspect_process(env_.files(), number(node.info, "process_id"));
     const auto sync = measure_sync(env_.files(), field(node.settings, "dir"));
     if (sync) node.sync = *sync;
   }
-  std::vector<Voter> voters;
-  const bool has_quorum = field(node.settings, "repl-ack-mode") == "quorum";
-  if (has_quorum) voters = ask_voters(target, node);
   report([&](Advices& to) {
     if (node.is_local) advise_on_machine(machine_, node, to);
-    advise_on_node(machine_, node, to);
-    if (has_quorum) advise_on_quorum(node, voters, to);
+    advise_on_node(node, to);
   });
 }
 
-// Connects to the voters with the login and TLS settings that the node itself uses for them.
-std::vector<Voter> Examination::ask_voters(const Target& target, const Node& node) {
-  std::vector<Voter> voters;
-  for (const std::string& name : voter_addresses(node)) {
-    Target other{.access = target.access, .loaded = target.loaded};
-    if (const auto named = target_of(env_.files(), name))
-      other.access.address = named->access.address;
-    if (const std::string& password = field(node.settings, "masterauth"); !password.empty()) {
-      other.access.user = field(node.settings, "masteruser");
-      other.access.password = password;
-    }
-    // CLUSTER NODES shows TLS ports if it was asked over TLS, and plain ports otherwise, so only
-    // the addresses in repl-voters depend on tls-replication.
-    if (!field(node.settings, "repl-voters").empty())
-      other.access.is_encrypted = field(node.settings, "tls-replication") == "yes";
-    const Result<> prepared = prepare_tls(env_, other);
-    RemoteServer server(loop_, other.access);
-    const Result<Fields> info =
-        prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
-    Voter voter{.name = name, .address = other.access.address};
-    if (info) {
-      voter.info = *info;
-      voter.settings = server.config("*").value_or(Fields{});
-    } else {
-      voter.failure = info.error().text();
-    }
-    voters.push_back(std::move(voter));
-  }
-  return voters;
-}
-
-void Examination::examine_sentinel(RemoteServer& server, const Node& node) {
-  const Result<resp::Value> primaries = server.ask({"SENTINEL", "MASTERS"});
-  if (!primaries) return;
-  for (const resp::Value& primary : primaries->items) {
-    Watched watched{.primary = fields_of(primary)};
-    const std::string& name = field(watched.primary, "name");
-    if (const auto others = server.ask({"SENTINEL", "SENTINELS", name}))
-      for (const resp::Value& other : others->items) watched.sentinels.push_back(fields_of(other));
-    if (const auto replicas = server.ask({"SENTINEL", "REPLICAS", name}))
-      for (const resp::Value& each : replicas->items) watched.replicas.push_back(fields_of(each));
-    if (const auto quorum = server.ask({"SENTINEL", "CKQUORUM", name}); !quorum)
-      watched.quorum_error = quorum.error().text();
-    report([&](Advices& to) { advise_on_sentinel(node, watched, to); });
-  }
+// A Sentinel may watch other groups as well, so each one that the user names is surveyed anew.
+void Examination::examine_deployment(const Target& target, const Fields& info) {
+  const dashboard::Survey survey = survey_around(loop_, target.access, info);
+  for (const auto& [address, node] : survey.nodes())
+    if (node.is_up() && !node.is_sentinel) surveyed_.insert(node.facts.run_id);
+  for (const Finding& finding : dashboard::judge(survey).findings)
+    report(finding.level, finding.text, "  " + dashboard::lines_of(finding) + "\n");
 }
 
 // Joins the two words HOST PORT into HOST:PORT.
@@ -206,10 +170,11 @@ options::Program declare_doctor(Arguments& into) {
       .summary = "find problems of this machine and its servers, and show how to fix them",
       .forms = {"banyan doctor [SERVER...]"},
       .description =
-          "This command examines this machine and running servers and Sentinels. It reports each "
-          "problem together with the line that corrects it.\n"
-          "The exit status is 0 if nothing is wrong, 1 if something is wrong, and 2 if the "
-          "arguments are invalid.",
+          "This command examines this machine, running servers and Sentinels, and the groups or "
+          "clusters to which they belong. It reports each problem together with the line that "
+          "corrects it.\n"
+          "The exit status is 0 if nothing that could be examined is wrong, 1 if something is "
+          "wrong, and 2 if the arguments are invalid.",
       .table = {{.title = "Arguments",
                  .options = {
                      {.more = "SERVER",
@@ -262,8 +227,10 @@ int run_doctor(Env& env, std::span<const std::string> words) {
   }
   examination.examine_machine();
   if (is_misused) return kMisused;
-  if (!examination.has_found()) fmt::print("Nothing is wrong.\n");
-  return examination.has_found() ? kFound : kNothingWrong;
+  if (examination.level() >= Level::warn) return kFound;
+  fmt::print("Nothing {}is wrong.\n",
+             examination.level() == Level::unknown ? "that could be examined " : "");
+  return kNothingWrong;
 }
 
 }  // namespace banyan::doctor

@@ -9,11 +9,6 @@ namespace banyan::doctor {
 
 namespace {
 
-std::string password_from_environment() {
-  const char* given = std::getenv("REDISCLI_AUTH");
-  return given == nullptr ? "" : given;
-}
-
 // "/etc/banyan/sentinel@26380.conf" belongs to banyan-sentinel@26380.
 std::string service_of(const std::string& path) {
   if (directory_of(path) != "/etc/banyan") return "";
@@ -30,6 +25,11 @@ std::string host_of(const config::Network& network) {
 }
 
 }  // namespace
+
+std::string password_from_environment() {
+  const char* given = std::getenv("REDISCLI_AUTH");
+  return given == nullptr ? "" : given;
+}
 
 Result<Target> target_of_file(Files& files, const std::string& path) {
   const bool is_sentinel = path.substr(path.rfind('/') + 1).starts_with("sentinel");

@@ -20,6 +20,7 @@ struct Target {
 // not known, $REDISCLI_AUTH is used, as redis-cli does.
 Result<Target> target_of(Files& files, const std::string& word);
 Result<Target> target_of_file(Files& files, const std::string& path);
+std::string password_from_environment();  // $REDISCLI_AUTH
 // Configures TLS for connections to this server, if it requires TLS.
 Result<> prepare_tls(Env& env, const Target& target);
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "programs/dashboard/core/resilience.h"
-
 namespace banyan::dashboard::alerts {
 
 const char* name_of(Severity severity) {
@@ -11,7 +9,7 @@ const char* name_of(Severity severity) {
   return severity == Severity::warning ? "warning" : "critical";
 }
 
-Condition ConditionTracker::look(const Survey& survey, const Assessment& assessment) {
+Condition ConditionTracker::look(const Survey& survey, const Verdict& verdict) {
   const auto is_silent = [&survey](const std::string& address) {
     const auto node = survey.nodes().find(address);
     return node != survey.nodes().end() && !node->second.is_up() &&
@@ -19,10 +17,10 @@ Condition ConditionTracker::look(const Survey& survey, const Assessment& assessm
   };
   std::set<std::string> primaries;
   for (const auto& [number, group] : survey.groups())
-    if (serves_keys(survey, group) && !group.primary.empty()) primaries.insert(group.primary);
+    if (survey.serves_keys(group) && !group.primary.empty()) primaries.insert(group.primary);
   suspects_.insert(primaries.begin(), primaries.end());
 
-  Condition condition = {.headline = assessment.headline};
+  Condition condition = {.headline = verdict.headline};
   for (const std::string& address : suspects_)
     if (is_silent(address)) condition.lost_primaries.insert(address);
   std::erase_if(suspects_, [&](const std::string& address) {
@@ -30,9 +28,9 @@ Condition ConditionTracker::look(const Survey& survey, const Assessment& assessm
     return node == survey.nodes().end() || (node->second.is_up() && !primaries.contains(address));
   });
 
-  if (assessment.level == Level::bad || std::ranges::any_of(primaries, is_silent))
+  if (verdict.level == Level::bad || std::ranges::any_of(primaries, is_silent))
     condition.severity = Severity::critical;
-  else if (assessment.level == Level::warn || !condition.lost_primaries.empty())
+  else if (verdict.level == Level::warn || !condition.lost_primaries.empty())
     condition.severity = Severity::warning;
   return condition;
 }

@@ -10,8 +10,7 @@
 #include <set>
 #include <string>
 
-#include "operations/survey.h"
-#include "programs/dashboard/core/verdict.h"
+#include "operations/judge.h"
 
 namespace banyan::dashboard::alerts {
 
@@ -29,7 +28,7 @@ struct Condition {
 // Derives the condition from successive observations of a deployment.
 class ConditionTracker {
  public:
-  Condition look(const Survey& survey, const Assessment& assessment);
+  Condition look(const Survey& survey, const Verdict& verdict);
   // Takes over the lost primaries that another process has announced.
   void remember(const std::set<std::string>& lost) { suspects_.insert(lost.begin(), lost.end()); }
 

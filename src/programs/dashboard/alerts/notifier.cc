@@ -31,16 +31,16 @@ Notifier::Notifier(const Settings& settings, Store& store, HttpClient& http, OnT
          .record_name = fmt::format("alerts/{:08x}", crc64(0, receiver.url) >> 32U)});
 }
 
-void Notifier::look(const Survey& survey, const Assessment& assessment, Instant now, UnixMs time) {
+void Notifier::look(const Survey& survey, const Verdict& verdict, Instant now, UnixMs time) {
   if (channels_.empty()) return;
   const bool lacks_leader =
       !store_.leads() && (store_.leader().empty() || !store_.trouble().empty());
   leaderless_ = lacks_leader ? std::optional(leaderless_.value_or(now)) : std::nullopt;
   const bool may_send = store_.leads() || (leaderless_ && now >= *leaderless_ + kLeaderlessDelay);
   for (Channel& channel : channels_) follow_record(channel);
-  if (assessment.is_searching) return;
+  if (verdict.is_searching) return;
   for (const Channel& channel : channels_) tracker_.remember(channel.announced.lost_primaries);
-  const Condition present = tracker_.look(survey, assessment);
+  const Condition present = tracker_.look(survey, verdict);
   for (Channel& channel : channels_) {
     record(channel);
     const std::optional<Duration> delay = delay_of_news(channel.announced, present);
@@ -56,8 +56,8 @@ void Notifier::look(const Survey& survey, const Assessment& assessment, Instant 
                        .previous = channel.announced.severity,
                        .began = was_fine ? time : channel.began,
                        .time = time};
-    for (const Problem& problem : assessment.problems)
-      if (problem.level != Level::fine) message.problems.push_back(problem.text);
+    for (const Finding& finding : verdict.findings)
+      if (finding.level != Level::fine) message.problems.push_back(finding.sentences());
     send(channel, std::move(message), now);
   }
 }

@@ -33,7 +33,7 @@ class Notifier {
   using OnTrouble = std::function<void(const Receiver& receiver, const std::string& error)>;
   Notifier(const Settings& settings, Store& store, HttpClient& http, OnTrouble on_trouble);
 
-  void look(const Survey& survey, const Assessment& assessment, Instant now,
+  void look(const Survey& survey, const Verdict& verdict, Instant now,
             UnixMs time);  // each second
 
   // Sends a message that says it is a test to each receiver. `on_done` gets their errors.

@@ -43,7 +43,7 @@ struct Inbox final : HttpClient {
   int status = 200, attempts = 0;
 };
 
-// A primary with two replicas and five Sentinels, so that a failover leaves the headline as it is.
+// A primary with two replicas, so that any one machine may fail also after a failover.
 struct DashboardAlerts : testing::Test {
   using Texts = std::vector<std::string>;
   static constexpr const char *kFirst = "10.0.0.1:6379", *kSecond = "10.0.0.2:6379",
@@ -63,16 +63,14 @@ struct DashboardAlerts : testing::Test {
         settings, stores.at(which), inbox,
         [this](const Receiver&, const std::string& error) { troubles.push_back(error); });
   }
-  void lead(const char* host) {
-    all.watched({{"ip", host, "port", "6379", "flags", "master", "quorum", "2"}}, false);
-    for (const char* sentinel : {"10.0.0.1", "10.0.0.5", "10.0.0.6"}) {
-      all.watched({{"ip", sentinel, "port", "26379"}}, true);
-      all.sentinel(fmt::format("{}:26379", sentinel));
-    }
+  void lead(const std::string& host, bool is_down = false) {
+    std::vector<std::string> replicas = {kFirst, kSecond, kThird};
+    std::erase(replicas, host + ":6379");
+    all.watch({"10.0.0.1", "10.0.0.5", "10.0.0.6"}, host + ":6379", replicas,
+              [&](const std::string&, Watch& its) { its.primary.is_down = is_down; });
   }
   void fail_over() {
     all.silent(kFirst);
-    all.watched({{"ip", "10.0.0.1", "port", "6379", "flags", "slave,s_down"}}, false);
     lead("10.0.0.2");
     all.primary(kSecond, {kThird});
     all.replica(kThird, kSecond);
@@ -83,8 +81,7 @@ struct DashboardAlerts : testing::Test {
     for (int i = 0; i < seconds; ++i) {
       all.later();
       for (const auto& notifier : notifiers)
-        notifier->look(all.survey(), all.board().assessment(), Instant() + all.now() * 1ms,
-                       all.now());
+        notifier->look(all.survey(), all.board().verdict(), Instant() + all.now() * 1ms, all.now());
       inbox.answer();
     }
     Texts texts;
@@ -103,10 +100,11 @@ struct DashboardAlerts : testing::Test {
   Texts troubles;
 };
 
-constexpr const char* kReplaced = "[WARNING] shop: Serving; any one machine may fail.";
+constexpr const char* kReplaced =
+    "[WARNING] shop: Serving, but 10.0.0.1:6379 does not answer; any one machine may fail.";
 constexpr const char* kResolved = "[RESOLVED] shop: Serving; any one machine may fail.";
 
-TEST_F(DashboardAlerts, a_lost_primary_is_told_at_once_even_if_the_headline_stays) {
+TEST_F(DashboardAlerts, a_lost_primary_is_told_at_once_and_a_lost_replica_later) {
   fail_over();
   EXPECT_EQ(pass(1), Texts{kReplaced});
   EXPECT_EQ(json::member(inbox.bodies.at(0), "lost_primaries").items.at(0).text, kFirst);
@@ -114,13 +112,35 @@ TEST_F(DashboardAlerts, a_lost_primary_is_told_at_once_even_if_the_headline_stay
   all.replica(kFirst, kSecond);
   EXPECT_EQ(pass(100), Texts{kResolved});
   all.silent(kFirst);
-  EXPECT_EQ(pass(100), Texts()) << "it is only a replica now";
+  EXPECT_EQ(pass(5), Texts()) << "it is only a replica now";
+  EXPECT_EQ(pass(100), Texts{kReplaced});
+  EXPECT_TRUE(json::member(inbox.bodies.at(0), "lost_primaries").items.empty());
+}
+
+TEST_F(DashboardAlerts, stopped_backups_are_told_although_the_primary_was_replaced) {
+  all.set_fields(kFirst, "backup_age_seconds:9\nbackup_age_max_seconds:9000\n");
+  all.primary(kFirst, {kSecond, kThird});
+  EXPECT_EQ(pass(1), Texts());
+  all.set_fields(kFirst, "");
+  lead("10.0.0.2");
+  all.primary(kSecond, {kFirst, kThird});
+  for (const char* replica : {kFirst, kThird}) all.replica(replica, kSecond);
+  EXPECT_EQ(pass(100), Texts());
+  EXPECT_EQ(
+      pass(100),
+      Texts{"[WARNING] shop: Serving, but the backups are behind; any one machine may fail."});
+  all.set_fields(kSecond, "backup_age_seconds:9\nbackup_age_max_seconds:9000\n");
+  all.primary(kSecond, {kFirst, kThird});
+  EXPECT_EQ(pass(20), Texts{kResolved});
+  all.set_fields(kSecond, "");
+  all.primary(kSecond, {kFirst, kThird});
+  EXPECT_EQ(pass(300), Texts()) << "this primary was told that the backups have ended";
 }
 
 TEST_F(DashboardAlerts, the_phases_of_a_short_failover_are_not_told_one_by_one) {
   all.silent(kFirst);
   EXPECT_EQ(pass(2), Texts{"[CRITICAL] shop: g: 10.0.0.1:6379 cannot be reached from here."});
-  all.watched({{"ip", "10.0.0.1", "port", "6379", "flags", "o_down", "quorum", "2"}}, false);
+  lead("10.0.0.1", true);
   EXPECT_EQ(pass(2), Texts());
   fail_over();
   EXPECT_EQ(pass(100), Texts{kReplaced});
@@ -129,7 +149,7 @@ TEST_F(DashboardAlerts, the_phases_of_a_short_failover_are_not_told_one_by_one) 
 TEST_F(DashboardAlerts, a_planned_handover_is_no_incident) {
   all.replica(kFirst, kSecond);
   EXPECT_EQ(pass(2), Texts());
-  EXPECT_EQ(all.board().assessment().level, Level::bad);
+  EXPECT_EQ(all.board().verdict().level, Level::bad);
   lead("10.0.0.2");
   all.primary(kSecond, {kFirst, kThird});
   all.replica(kThird, kSecond);

@@ -4,8 +4,6 @@
 
 #include <optional>
 
-#include "programs/dashboard/core/resilience.h"
-
 namespace banyan::dashboard {
 namespace {
 
@@ -23,8 +21,9 @@ const char* name_of(Node::State state) {
   return "";
 }
 
+// The API has three levels, and marks what is unknown by a field of its own.
 const char* name_of(Level level) {
-  return level == Level::fine ? "fine" : level == Level::warn ? "warn" : "bad";
+  return level == Level::fine ? "fine" : level == Level::bad ? "bad" : "warn";
 }
 
 const char* role_of(const Node& node) {
@@ -154,19 +153,25 @@ void Board::set_own_problem(const std::string& topic, std::string text) {
 }
 
 Board::Summary Board::summarize(UnixMs now) {
-  Assessment assessment = assessment_;
+  std::vector<Finding> findings = verdict_.findings;
   for (const auto& [topic, text] : own_problems_)
-    assessment.problems.push_back({Level::warn, text});
-  std::ranges::stable_sort(assessment.problems, std::ranges::greater(), &Problem::level);
+    findings.push_back({Level::warn, "dashboard", "", text});
+  std::ranges::stable_sort(findings, std::ranges::greater(), &Finding::level);
   std::map<std::string, UnixMs> problems;
-  for (const Problem& each : assessment.problems) {
+  for (const Finding& each : findings) {
     const auto before = problems_.find(each.text);
     problems[each.text] = before == problems_.end() ? now : before->second;
   }
   problems_ = std::move(problems);
-  const auto write_problem = [this](json::Writer& out, const Problem& each) {
-    out.object(
-        {{"level", name_of(each.level)}, {"text", each.text}, {"since", problems_.at(each.text)}});
+  const auto write_problem = [this](json::Writer& out, const Finding& each) {
+    out.object({{"level", name_of(each.level)},
+                {"unknown", each.level == Level::unknown},
+                {"code", each.code},
+                {"subject", each.subject},
+                {"text", each.text},
+                {"evidence", each.evidence},
+                {"remedy", each.remedy},
+                {"since", problems_.at(each.text)}});
   };
   const auto write_numbered_group = [this](json::Writer& out, const auto& entry) {
     write_group(out, entry.second, activity_.lead_of(entry.first));
@@ -174,9 +179,9 @@ Board::Summary Board::summarize(UnixMs now) {
   constexpr const char* kKinds[] = {"servers", "sentinels", "cluster"};
   return {.kind = kKinds[static_cast<std::size_t>(survey_.kind())],
           .slots = survey_.slots(),
-          .level = name_of(assessment.level),
-          .headline = assessment.headline,
-          .problems = json::Fragment(json::list(assessment.problems, write_problem)),
+          .level = name_of(verdict_.level),
+          .headline = verdict_.headline,
+          .problems = json::Fragment(json::list(findings, write_problem)),
           .totals = json::Fragment(
               [this](json::Writer& out) { write_totals(out, survey_, figures_.total()); }),
           .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group)),
@@ -212,7 +217,7 @@ std::string Board::refresh(UnixMs now) {
     gone.push_back(entry.first);
     return true;
   });
-  assessment_ = assess(survey_, proxies_);
+  verdict_ = judge(survey_, {.proxies = proxies_});
   Summary summary = summarize(now);
   if (summary == summary_ && changed.empty() && gone.empty()) return events;
   summary_ = std::move(summary);

@@ -12,11 +12,10 @@
 #include <string>
 
 #include "json/writer.h"
-#include "operations/survey.h"
+#include "operations/judge.h"
 #include "programs/dashboard/core/activity.h"
 #include "programs/dashboard/core/history.h"
 #include "programs/dashboard/core/latencies.h"
-#include "programs/dashboard/core/verdict.h"
 
 namespace banyan::dashboard {
 
@@ -29,7 +28,7 @@ class Board {
   Activity& activity_log() { return activity_; }
   History& history() { return history_; }
   Latencies& latencies() { return latencies_; }
-  const Assessment& assessment() const { return assessment_; }  // of the last refresh()
+  const Verdict& verdict() const { return verdict_; }  // of the last refresh()
 
   // What the other parts of the dashboard report. The next refresh() shows it.
   void set_proxies(std::vector<ProxyView> proxies) { proxies_ = std::move(proxies); }
@@ -71,7 +70,7 @@ class Board {
   std::vector<ProxyView> proxies_;
   json::Fragment alert_receivers_{[](json::Writer& out) { out.array({}); }};
   std::map<std::string, std::string> own_problems_;  // by topic
-  Assessment assessment_ = {.is_searching = true};
+  Verdict verdict_ = {.is_searching = true};
   std::map<std::string, UnixMs> problems_;  // when each problem began
   Summary summary_;
   std::map<std::string, json::Fragment> nodes_;

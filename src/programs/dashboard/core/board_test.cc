@@ -36,11 +36,13 @@ TEST(DashboardBoard, finds_replicas_of_a_primary_and_the_primary_of_a_replica) {
 
 TEST(DashboardBoard, a_server_with_two_names_is_one) {
   Watching all("redis://db1");
-  all.survey().on_info("db1:6379", "role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n",
+  all.survey().on_info(
+      "db1:6379", read_info("role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n"), 1'000'000);
+  all.survey().on_info("h:1",
+                       read_info("role:master\nrun_id:b\nslave0:ip=10.0.0.1,port=6379,offset=0\n"),
                        1'000'000);
-  all.survey().on_info("h:1", "role:master\nrun_id:b\nslave0:ip=10.0.0.1,port=6379,offset=0\n",
-                       1'000'000);
-  all.survey().on_info("10.0.0.1:6379", "role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n",
+  all.survey().on_info("10.0.0.1:6379",
+                       read_info("role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n"),
                        1'000'000);
   EXPECT_FALSE(all.survey().nodes().contains("db1:6379"));
   EXPECT_TRUE(all.survey().nodes().contains("10.0.0.1:6379"));
@@ -49,15 +51,17 @@ TEST(DashboardBoard, a_server_with_two_names_is_one) {
 class SentinelGroup : public testing::Test {
  protected:
   void SetUp() override {
-    look("10.0.0.1:6379");
+    look("10.0.0.1:6379", {"10.0.0.2:6379"});
     all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
     all.replica("10.0.0.2:6379", "10.0.0.1:6379");
   }
-  void look(const std::string& primary, const std::string& flags = "master") {
-    const Address to = *parse_address(primary);
-    all.watched({{"ip", to.host, "port", "6379", "flags", flags, "quorum", "2"}}, false);
-    all.watched({{"ip", "10.0.0.2", "port", "26379"}, {"ip", "10.0.0.3", "port", "26379"}}, true);
-    for (int i = 1; i <= 3; ++i) all.sentinel(fmt::format("10.0.0.{}:26379", i));
+  void look(const std::string& primary, const std::vector<std::string>& replicas,
+            bool is_down = false) {
+    all.watch({"10.0.0.1", "10.0.0.2", "10.0.0.3"}, primary, replicas,
+              [&](const std::string&, Watch& its) {
+                its.primary.is_down = is_down;
+                its.primary.is_reached = !is_down;
+              });
   }
   Watching all{"redis+sentinel://10.0.0.1/g"};
 };
@@ -65,12 +69,14 @@ class SentinelGroup : public testing::Test {
 TEST_F(SentinelGroup, survives_any_machine) {
   EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
   all.silent("10.0.0.3:26379");
-  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.") << "one Sentinel would be left";
+  EXPECT_EQ(all.headline(),
+            "Serving, but 10.0.0.3:26379 does not answer, and 10.0.0.1 must not fail.")
+      << "one Sentinel would be left";
 }
 
 TEST_F(SentinelGroup, does_not_serve_while_its_primary_says_that_it_takes_no_writes) {
-  all.survey().on_info("10.0.0.1:6379", "role:master\nwrites_refusal:OOM No room. More\n",
-                       1'000'000);
+  all.survey().on_info("10.0.0.1:6379",
+                       read_info("role:master\nwrites_refusal:OOM No room. More\n"), 1'000'000);
   EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 refuses writes.");
   EXPECT_TRUE(all.has_problem("It reports: OOM No room."));
   all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
@@ -78,21 +84,23 @@ TEST_F(SentinelGroup, does_not_serve_while_its_primary_says_that_it_takes_no_wri
 }
 
 TEST_F(SentinelGroup, does_not_serve_while_a_redis_cannot_write_its_append_only_file) {
-  all.survey().on_info("10.0.0.1:6379", "role:master\naof_last_write_status:err\n", 1'000'000);
+  all.survey().on_info("10.0.0.1:6379", read_info("role:master\naof_last_write_status:err\n"),
+                       1'000'000);
   EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 refuses writes.");
 }
 
 TEST_F(SentinelGroup, needs_a_replica_in_step) {
   all.replica("10.0.0.2:6379", "10.0.0.1:6379", false);
-  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.");
-  EXPECT_TRUE(all.has_problem("g has no replica that could take over"));
+  EXPECT_EQ(all.headline(),
+            "Serving, but 10.0.0.2:6379 is out of sync, and 10.0.0.1 must not fail.");
+  EXPECT_TRUE(all.has_problem("10.0.0.1:6379 has no replica that could take over"));
 }
 
 TEST_F(SentinelGroup, slots_are_not_moved_from_a_primary_that_the_sentinels_have_replaced) {
   all.later();
   EXPECT_EQ(all.survey().primary_of("g"), "10.0.0.1:6379");
   all.silent("10.0.0.2:6379");
-  all.watched({{"ip", "10.0.0.2", "port", "6379", "flags", "master", "quorum", "2"}}, false);
+  look("10.0.0.2:6379", {});
   all.later();
   EXPECT_EQ(all.survey().primary_of("g"), "");
 }
@@ -100,7 +108,7 @@ TEST_F(SentinelGroup, slots_are_not_moved_from_a_primary_that_the_sentinels_have
 TEST_F(SentinelGroup, a_replica_that_was_stopped_and_removed_is_soon_forgotten) {
   all.silent("10.0.0.2:6379");
   all.later(5'000);
-  all.watched({{"ip", "10.0.0.1", "port", "6379", "flags", "master", "quorum", "2"}}, false);
+  look("10.0.0.1:6379", {});
   all.later();
   EXPECT_FALSE(all.survey().nodes().contains("10.0.0.2:6379"));
 }
@@ -109,13 +117,15 @@ TEST_F(SentinelGroup, a_failover_is_told) {
   all.later();
   all.silent("10.0.0.1:6379");
   EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 cannot be reached from here.");
-  look("10.0.0.1:6379", "master,o_down");
+  look("10.0.0.1:6379", {"10.0.0.2:6379"}, true);
   EXPECT_EQ(all.headline(), "g: no primary is available.");
   all.primary("10.0.0.2:6379");
+  look("10.0.0.2:6379", {"10.0.0.1:6379"});
   const std::string events = all.later();
   EXPECT_NE(events.find("10.0.0.2:6379 is the new primary, in the place of 10.0.0.1:6379"),
             std::string::npos);
-  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.2 must not fail.");
+  EXPECT_EQ(all.headline(),
+            "Serving, but 10.0.0.1:6379 does not answer, and 10.0.0.2 must not fail.");
   all.replica("10.0.0.1:6379", "10.0.0.2:6379");
   EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
   EXPECT_NE(all.board().activity().find("10.0.0.1:6379 is back"), std::string::npos);
@@ -149,8 +159,8 @@ TEST(DashboardBoard, a_cluster) {
           "b 10.0.0.2:1@2 myself,master - 0 0 2 connected 5001-10000\n"
           "c 10.0.0.3:1@2 master - 0 0 3 connected 10001-16383\n"
           "d 10.0.0.2:2@2 master - 0 0 4 connected 0-5000\n");
-  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.2 must not fail.");
-  EXPECT_TRUE(all.has_problem("If 10.0.0.2 fails, the cluster loses the majority"));
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1:1 does not answer, and 10.0.0.2 must not fail.");
+  EXPECT_TRUE(all.has_problem("If 10.0.0.2 failed, "));
 }
 
 TEST(DashboardBoard, a_stranger_at_the_old_address_of_a_member_does_not_serve_its_shard) {
@@ -179,9 +189,8 @@ TEST(DashboardBoard, cut_off_from_half_of_a_cluster_it_calls_none_down) {
   for (const char* address : {"10.0.0.1:2", "10.0.0.2:2", "10.0.0.3:2"})
     all.replica(address, "10.0.0.1:1");
   for (const char* address : {"10.0.0.2:1", "10.0.0.2:2", "10.0.0.3:1"}) all.silent(address);
-  EXPECT_EQ(all.headline(),
-            "This dashboard can reach only 3 of 6 nodes, but those nodes can reach the others.");
-  EXPECT_EQ(assess(all.survey()).level, Level::warn);
+  EXPECT_EQ(all.headline(), "Only 3 of 6 nodes can be reached from here.");
+  EXPECT_EQ(judge(all.survey()).level, Level::warn);
   EXPECT_EQ(all.board().deployment().find(R"("state":"down")"), std::string::npos);
 }
 
@@ -237,7 +246,7 @@ TEST(DashboardBoard, the_old_addresses_of_nodes_are_soon_forgotten) {
 
 TEST(DashboardBoard, a_given_name_is_tried_again_while_no_node_answers) {
   Watching all("redis+cluster://db1:1");
-  all.survey().on_info("db1:1", "role:master\nrun_id:10.0.0.1:1\n", 1'000'000);
+  all.survey().on_info("db1:1", read_info("role:master\nrun_id:10.0.0.1:1\n"), 1'000'000);
   all.map("db1:1", kCluster);
   all.primary("10.0.0.1:1");
   all.later();

@@ -18,12 +18,13 @@ Value array_of(std::vector<Value> items) {
 struct DashboardInterruption : testing::Test {
   Survey survey{*client::parse_url("redis+cluster://a:1")};
   void look(const char* slots_of_a, const char* slots_of_b) {
-    survey.on_cluster_nodes("a:1",
-                            std::string("A a:1@2 myself,master - 0 0 1 connected ") + slots_of_a +
-                                "\nB b:1@2 master - 0 0 2 connected " + slots_of_b + "\n",
-                            1000);
+    survey.on_cluster_nodes(
+        "a:1",
+        read_cluster_nodes(std::string("A a:1@2 myself,master - 0 0 1 connected ") + slots_of_a +
+                           "\nB b:1@2 master - 0 0 2 connected " + slots_of_b + "\n"),
+        1000);
     for (const char* primary : {"a:1", "b:1"})
-      survey.on_info(primary, "role:master\nrun_id:x\nbanyan_version:1\n", 1000);
+      survey.on_info(primary, read_info("role:master\nrun_id:x\nbanyan_version:1\n"), 1000);
     survey.conclude(1000);
   }
 };

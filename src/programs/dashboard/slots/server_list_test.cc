@@ -22,12 +22,14 @@ struct DashboardServerList : testing::Test {
   void primary(const std::string& host, const std::string& replica = "") {
     const std::string line = "slave0:ip=" + replica + ",port=1,state=online,offset=0,lag=0\n";
     survey.on_info(host + ":1",
-                   "role:master\nrun_id:" + host + "\n" + (replica.empty() ? "" : line), now);
+                   read_info("role:master\nrun_id:" + host + "\n" + (replica.empty() ? "" : line)),
+                   now);
   }
   void replica(const std::string& host, const std::string& of) {
-    survey.on_info(host + ":1",
-                   fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\nmaster_port:1\n", host, of),
-                   now);
+    survey.on_info(
+        host + ":1",
+        read_info(fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\nmaster_port:1\n", host, of)),
+        now);
   }
   // Publishes and returns the list. Then five seconds pass.
   std::string list() {
@@ -87,12 +89,9 @@ TEST_F(DashboardServerList, drops_a_replica_that_was_detached) {
 TEST_F(DashboardServerList, drops_a_running_primary_once_the_sentinels_name_its_successor) {
   add_replica();
   survey.on_hello("s,1,id,0,shop,a,1,0", now);
-  survey.on_info("s:1", "redis_mode:sentinel\n", now);
-  const auto name_primary = [this](const char* host) {
-    std::vector<resp::Value> fields;
-    for (const char* text : {"name", "shop", "ip", host, "port", "1", "quorum", "2"})
-      fields.push_back(resp::Value::of_text(resp::Value::Kind::bulk, text));
-    survey.on_watched("shop", resp::Value::of_items(resp::Value::Kind::array, fields), false, now);
+  survey.on_info("s:1", read_info("redis_mode:sentinel\n"), now);
+  const auto name_primary = [this](const std::string& host) {
+    survey.on_report("s:1", {.watches = {{"shop", {.primary = {.address = host + ":1"}}}}}, now);
   };
   name_primary("a");
   primary("b");
@@ -105,7 +104,7 @@ TEST_F(DashboardServerList, drops_a_running_primary_once_the_sentinels_name_its_
 TEST_F(DashboardServerList, keeps_the_address_that_was_typed_for_a_server_with_two) {
   primary("a", "b");
   replica("b", "other");
-  survey.on_info("other:1", "role:master\nrun_id:a\n", now);
+  survey.on_info("other:1", read_info("role:master\nrun_id:a\n"), now);
   EXPECT_EQ(list(), "a:1,b:1");
   EXPECT_EQ(survey.primary_of("a:1"), "other:1");
 }

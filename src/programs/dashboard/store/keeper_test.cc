@@ -46,12 +46,13 @@ struct DashboardKeeper : testing::Test {
     for (UnixMs now = from; now <= to; ++now) {
       const std::string primary = now % 2 == 0 ? "a:1" : "b:1";
       for (const char* each : {"a:1", "b:1"})
-        survey.on_info(each,
-                       primary == each ? fmt::format("role:master\nrun_id:{}\n", each)
-                                       : fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\n"
-                                                     "master_port:1\n",
-                                                     each, primary[0]),
-                       now);
+        survey.on_info(
+            each,
+            read_info(primary == each ? fmt::format("role:master\nrun_id:{}\n", each)
+                                      : fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\n"
+                                                    "master_port:1\n",
+                                                    each, primary[0])),
+            now);
       survey.conclude(now);
       activity.look(survey, now);
     }

@@ -14,7 +14,7 @@
 #include <map>
 
 #include "operations/caller.h"
-#include "programs/dashboard/core/proxy_view.h"
+#include "operations/proxy_view.h"
 #include "programs/dashboard/store/store.h"
 
 namespace banyan::dashboard {

@@ -1,4 +1,4 @@
-// ProxyView: what the dashboard knows about one proxy.
+// ProxyView: what is known about one proxy.
 //
 // Threads   None; it is a value.
 #pragma once

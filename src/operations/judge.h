@@ -1,0 +1,59 @@
+// The judge of a deployment: it says whether clients are served, whether they would still be served
+// after the next failure, and what is wrong. The dashboard, `banyan doctor`, `banyan deploy` and
+// the operator all print its findings. docs/troubleshooting.md lists their codes.
+//
+// Vocabulary   A machine or a zone is *critical* unless there is evidence that, after its loss,
+//              every group would have a primary that accepts writes, and a proxy would be left.
+// Invariants   A node counts only if it has answered, and a link only if its owner reports that it
+//              works. What depends on a node that could not be asked has the level `unknown`.
+//              No two findings have the same code and subject. Texts and headlines contain no
+//              numbers that change over time; the evidence may.
+// Threads      None; pure functions.
+#pragma once
+
+#include <span>
+
+#include "operations/proxy_view.h"
+#include "operations/survey.h"
+
+namespace banyan::dashboard {
+
+// `fine` marks a remark on a choice that the operator may have made on purpose, and `bad` an
+// outage.
+enum class Level : std::uint8_t { fine, unknown, warn, bad };
+
+struct Finding {
+  Level level;
+  Bytes code;
+  std::string subject;  // a node, a machine, a zone, a site or a group; empty: the whole deployment
+  std::string text;     // a sentence
+  std::string evidence = {};  // sentences
+  std::string remedy = {};    // a line to type, or a sentence
+
+  std::string sentences() const { return evidence.empty() ? text : text + " " + evidence; }
+};
+
+struct Verdict {
+  Level level = Level::fine;  // never `unknown`
+  std::string headline = {};
+  std::vector<Finding> findings = {};  // the worst first
+  bool is_searching = false;           // the survey does not know enough yet
+
+  const Finding* find(std::initializer_list<Bytes> codes) const;  // null if there is none
+};
+
+// What belongs to a deployment although its nodes do not name it.
+struct Companions {
+  std::span<const ProxyView> proxies = {};
+  bool has_backups = false;
+};
+
+Verdict judge(const Survey& survey, const Companions& companions = {});
+
+// Returns why the settings of this node keep it from being promoted, or an empty text.
+Bytes why_never_promoted(const Node& node);
+
+// The finding as text: one line, and an indented one with the remedy. It has no final line end.
+std::string lines_of(const Finding& finding);
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,356 @@
+// Which replicas could take over, and which machines and zones could fail now without a lasting
+// outage. A Sentinel or a proxy is in the zone of the servers on its machine.
+#include <algorithm>
+
+#include "base/number.h"
+#include "operations/rules.h"
+
+namespace banyan::dashboard {
+namespace {
+
+// A successor is a replica that may be promoted automatically. Neither Sentinels nor a cluster
+// promote the replica of a replica.
+bool is_successor(const Node& node, const Group& group) {
+  const Facts& facts = node.facts;
+  const bool is_indirect =
+      facts.primary != group.primary && std::ranges::count(group.nodes, facts.primary) > 0;
+  return node.is_up() && facts.is_replica && node.is_following() && !facts.is_loading &&
+         facts.copy_error.empty() && !is_indirect && why_never_promoted(node).empty();
+}
+
+// Users are not replicated. Returns those of the primary who could not work on this replica as they
+// do now. Each product prints rules in its own way, so between products only logins are compared.
+std::vector<std::string> users_lacking(const Node& replica, const Node& primary) {
+  std::vector<std::string> names;
+  if (replica.report.users.empty()) return names;
+  const bool compares_rules = replica.facts.version == primary.facts.version;
+  for (const auto& [name, line] : primary.report.users) {
+    const auto found = replica.report.users.find(name);
+    const std::vector<std::string> wanted = words_in(line),
+                                   present = words_in(found == replica.report.users.end()
+                                                          ? Bytes()
+                                                          : Bytes(found->second));
+    const auto has = [](const auto& words, Bytes word) { return std::ranges::count(words, word); };
+    const auto is_lacking = [&](const std::string& word) {
+      return !has(present, word) &&
+             (word.starts_with('#') ? !has(present, "nopass")
+                                    : compares_rules || word == "on" || word == "nopass");
+    };
+    const auto is_added_ban = [&](const std::string& word) {
+      return compares_rules && word.starts_with('-') && !has(wanted, word);
+    };
+    if (has(wanted, "on") &&
+        (std::ranges::any_of(wanted, is_lacking) || std::ranges::any_of(present, is_added_ban)))
+      names.push_back(name);
+  }
+  return names;
+}
+
+// The number of replicas without which this server refuses writes as a primary.
+std::int64_t replicas_needed(const Node& node) {
+  if (!node.facts.needs_replica) return 0;
+  return std::max<std::int64_t>(parse_int(node.report.setting("min-replicas-to-write")).value_or(1),
+                                1);
+}
+
+struct Consequence {
+  std::string what;  // completes "If it failed, ..."
+  Bytes remedy;
+};
+using Outcome = std::optional<Consequence>;
+
+constexpr Bytes kAddReplica = "Add a replica on another machine, or mend the one that is there.",
+                kSpreadSentinels = "Run three Sentinels on three machines, and mend their links.";
+
+// The pairs of primaries between which a link does not work.
+using Cuts = std::vector<std::pair<std::string, std::string>>;
+
+Cuts cuts_between_primaries(const Survey& survey) {
+  Cuts cuts;
+  for (const auto& [number, group] : survey.groups())
+    if (const Node* const primary = survey.leader_of(group))
+      for (const std::string& peer : primary->missed_peers())
+        if (const Group* const its = survey.find_group(peer);
+            its != nullptr && its->primary == peer)
+          cuts.emplace_back(group.primary, peer);
+  return cuts;
+}
+
+// What would happen if these nodes failed together.
+class Loss {
+ public:
+  Loss(const Survey& survey, const Cuts& cuts, const std::set<std::string>& lost)
+      : survey_(survey), cuts_(cuts), lost_(lost) {
+    for (const auto& [address, node] : survey.nodes())
+      for (const auto& [group, watch] : node.report.watches)
+        if (is_left(address) && !node.facts.is_tilted) sentinels_[group][address] = &watch;
+  }
+
+  Outcome outcome() const {
+    std::set<const Group*> touched;
+    std::set<Bytes> watched;
+    for (const std::string& address : lost_) {
+      if (!survey_.nodes().contains(address)) continue;  // a proxy
+      touched.insert(survey_.find_group(address));
+      watched.insert(node(address).watches.begin(), node(address).watches.end());
+    }
+    for (const auto& [number, group] : survey_.groups())
+      if ((touched.contains(&group) || watched.contains(group.watched_as)) &&
+          survey_.serves_keys(group) && !group.primary.empty())
+        if (Outcome outcome = of_group(group)) return outcome;
+    return std::nullopt;
+  }
+
+ private:
+  using Sentinels = std::map<std::string, const Watch*>;  // those that are left, by address
+
+  const Node& node(const std::string& address) const { return survey_.nodes().at(address); }
+  bool is_left(const std::string& address) const {
+    const auto found = survey_.nodes().find(address);
+    return found != survey_.nodes().end() && found->second.is_up() && !lost_.contains(address);
+  }
+  bool are_linked(const std::string& one, const std::string& other) const {
+    return one == other ||
+           (node(one).reaches(other).value_or(true) && node(other).reaches(one).value_or(true));
+  }
+
+  // Any successor may be the one that is promoted, so each must be able to serve.
+  Outcome of_group(const Group& group) const {
+    const bool is_replaced = lost_.contains(group.primary);
+    std::vector<std::string> leaders;
+    for (const std::string& address : group.nodes)
+      if (is_replaced ? is_left(address) && is_successor(node(address), group)
+                      : address == group.primary)
+        leaders.push_back(address);
+    if (leaders.empty())
+      return Consequence{"no replica could take over from " + group.primary, kAddReplica};
+    for (const std::string& leader : leaders) {
+      if (Outcome outcome = of_copies(group, leader)) return outcome;
+      if (Outcome outcome = of_sentinels(group, leader)) return outcome;
+      if (Outcome outcome = of_cluster(leader, is_replaced)) return outcome;
+    }
+    return std::nullopt;
+  }
+
+  Outcome of_copies(const Group& group, const std::string& leader) const {
+    const std::vector<std::string> voters = words_in(node(group.primary).facts.voters);
+    std::int64_t replicas = 0;
+    std::size_t votes = 0;
+    for (const std::string& address : group.nodes) {
+      const Facts& facts = node(address).facts;
+      const bool is_primary = address == group.primary;
+      if (!is_left(address) || (!is_primary && !node(address).is_following()) ||
+          !are_linked(address, leader))
+        continue;
+      replicas += address != leader;
+      votes += std::ranges::count(voters, facts.voter) > 0 && (is_primary || facts.is_complete);
+    }
+    if (!voters.empty() && votes * 2 <= voters.size())
+      return Consequence{"no majority would be left of the voters of " + group.primary,
+                         "Run three voters on three machines."};
+    if (replicas < replicas_needed(node(leader)))
+      return Consequence{leader + " would lack the replicas that min-replicas-to-write demands",
+                         "Add a replica on another machine, or lower that setting."};
+    if (leader != group.primary && !users_lacking(node(leader), node(group.primary)).empty())
+      return Consequence{leader + " could take over without the users of " + group.primary,
+                         "Give all servers the same users."};
+    return std::nullopt;
+  }
+
+  // Whether the Sentinels that are left could elect this one to lead a failover.
+  bool is_electable(const std::string& address, const Sentinels& left) const {
+    const Watch& watch = *left.at(address);
+    const std::int64_t votes = 1 + std::ranges::count_if(watch.sentinels, [&](const Watched& peer) {
+                                 const auto its = left.find(peer.address);
+                                 return its != left.end() &&
+                                        node(address).reaches(peer.address) == true &&
+                                        its->second->primary.address == watch.primary.address;
+                               });
+    return votes * 2 > std::ssize(watch.sentinels) + 1 && votes >= watch.primary.quorum &&
+           watch.quorum_error.empty();
+  }
+
+  Outcome of_sentinels(const Group& group, const std::string& leader) const {
+    const bool has_sentinels =
+        survey_.kind() == Survey::Kind::sentinels && !group.watched_as.empty();
+    if (!has_sentinels) {
+      if (leader == group.primary || survey_.kind() == Survey::Kind::cluster ||
+          node(leader).facts.is_in_quorum_mode)
+        return std::nullopt;
+      return Consequence{"no Sentinel would replace " + group.primary, kSpreadSentinels};
+    }
+    const auto found = sentinels_.find(group.watched_as);
+    if (found == sentinels_.end())
+      return Consequence{"no Sentinel would be left for " + group.name, kSpreadSentinels};
+    std::size_t all = 0, reaching = 0, electable = 0;
+    for (const auto& [address, watch] : found->second) {
+      const bool reaches =
+          watch->primary.address == group.primary && can_use(address, *watch, leader);
+      all = std::max(all, watch->sentinels.size() + 1);
+      reaching += reaches;
+      if (leader == group.primary || !is_electable(address, found->second)) continue;
+      ++electable;
+      // A Sentinel that wins the election and finds no replica delays the next one by minutes.
+      if (!reaches)
+        return Consequence{fmt::format("Sentinel {} could not promote {}", address, leader),
+                           kSpreadSentinels};
+    }
+    if (leader != group.primary && electable == 0)
+      return Consequence{"too few Sentinels would be left to replace " + group.primary,
+                         kSpreadSentinels};
+    if (node(leader).facts.needs_lease && reaching * 2 <= all)
+      return Consequence{"too few Sentinels would be left to give a lease to " + leader,
+                         kSpreadSentinels};
+    return std::nullopt;
+  }
+
+  // Whether the Sentinel has a working link to the server, and has seen its present process.
+  bool can_use(const std::string& sentinel, const Watch& watch, const std::string& server) const {
+    return std::ranges::any_of(watch.all(), [&](const Watched& entry) {
+      const bool is_it = entry.run_id.empty() ? entry.address == server
+                                              : entry.run_id == node(server).facts.run_id;
+      return is_it && node(sentinel).reaches(entry.address) == true &&
+             (entry.is_linked || entry.address == watch.primary.address);
+    });
+  }
+
+  // A primary needs most primaries to keep serving, and a replica needs their votes. The voters of
+  // a shard do without them.
+  Outcome of_cluster(const std::string& leader, bool is_elected) const {
+    if (survey_.kind() != Survey::Kind::cluster || node(leader).facts.is_in_quorum_mode)
+      return std::nullopt;
+    std::set<Bytes> apart;  // primaries that could not agree that another one has failed
+    for (const auto& [one, other] : cuts_)
+      if (is_left(one) && is_left(other)) apart.insert({one, other});
+    std::size_t all = 0, left = 0, votes = 0;
+    for (const auto& [number, group] : survey_.groups()) {
+      all += !group.slots.empty();
+      if (group.slots.empty() || !is_left(group.primary)) continue;
+      ++left;
+      votes += !is_elected || (are_linked(leader, group.primary) && !apart.contains(group.primary));
+    }
+    if (votes * 2 > all) return std::nullopt;
+    if (left * 2 > all)
+      return Consequence{leader + " could not reach enough primaries to be elected",
+                         "Open the ports of the cluster bus between all nodes."};
+    return Consequence{"the cluster would lose the majority of its primaries",
+                       "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"};
+  }
+
+  const Survey& survey_;
+  const Cuts& cuts_;
+  const std::set<std::string>& lost_;
+  std::map<std::string, Sentinels> sentinels_;  // by group
+};
+
+// The addresses of the nodes and proxies that answer, by their machine or their zone.
+using Places = std::map<std::string, std::set<std::string>>;
+
+std::pair<Places, Places> machines_and_zones(const Survey& survey,
+                                             const std::set<std::string>& proxies) {
+  Places machines, zones;
+  std::map<std::string, std::string> zone_of_machine;
+  for (const auto& [address, node] : survey.nodes()) {
+    const std::string machine = node.machine.empty() ? machine_of(address) : node.machine;
+    if (!node.facts.zone.empty()) zone_of_machine[machine] = node.facts.zone;
+    if (node.is_up()) machines[machine].insert(address);
+  }
+  for (const std::string& proxy : proxies) machines[machine_of(proxy)].insert(proxy);
+  for (const auto& [machine, addresses] : machines)
+    for (const std::string& address : addresses) {
+      const auto node = survey.nodes().find(address);
+      const bool has_own = node != survey.nodes().end() && !node->second.facts.zone.empty();
+      zones[has_own ? node->second.facts.zone : zone_of_machine[machine]].insert(address);
+    }
+  return {std::move(machines), std::move(zones)};
+}
+
+// Without Sentinels, voters or a cluster, nobody expects a failover, but replicas are still meant
+// to be on other machines.
+Level level_of_loss(const Survey& survey, const std::set<std::string>& lost) {
+  bool has_failover = survey.kind() != Survey::Kind::servers;
+  for (const auto& [address, node] : survey.nodes()) {
+    if (node.state == Node::State::unreachable) return Level::unknown;
+    has_failover |= node.facts.is_in_quorum_mode;
+  }
+  const auto loses_all_copies = [&](const auto& entry) {
+    const std::vector<std::string>& copies = entry.second.nodes;
+    return copies.size() > 1 &&
+           std::ranges::all_of(copies, [&](const auto& each) { return lost.contains(each); });
+  };
+  return has_failover || std::ranges::any_of(survey.groups(), loses_all_copies) ? Level::warn
+                                                                                : Level::fine;
+}
+
+}  // namespace
+
+Bytes why_never_promoted(const Node& node) {
+  if (node.facts.priority == 0) return "has replica-priority 0";
+  if (node.has_no_failover) return "has cluster-replica-no-failover set";
+  if (node.facts.is_in_quorum_mode && node.facts.voter.empty()) return "is not a voter";
+  return {};
+}
+
+void judge_successors(const Survey& survey, const Group& group, Findings& to) {
+  const Node& primary = survey.nodes().at(group.primary);
+  Finding none = {
+      group.nodes.size() == 1 && survey.kind() == Survey::Kind::servers ? Level::fine : Level::warn,
+      "no_successor",
+      group.primary,
+      fmt::format("{} has no replica that could take over.", group.primary),
+      "",
+      std::string(kAddReplica)};
+  bool has_successor = false;
+  for (const std::string& address : group.nodes) {
+    const Node& node = survey.nodes().at(address);
+    if (node.state == Node::State::unreachable) none.level = Level::unknown;
+    if (const Bytes why = why_never_promoted(node); node.facts.is_replica && !why.empty())
+      none.evidence = fmt::format("{} {}.", address, why);
+    if (!is_successor(node, group)) continue;
+    has_successor = true;
+    if (const std::vector<std::string> names = users_lacking(node, primary); !names.empty())
+      to.push_back({Level::warn, "users_differ", address,
+                    fmt::format("{} does not have the users of its primary.", address),
+                    fmt::format("These are missing, or have other passwords or rules: {}.",
+                                fmt::join(names, ", ")),
+                    cli_of(address) + " ACL SETUSER ...     # users are not replicated"});
+    if (node.report.users.empty() || primary.report.users.empty())
+      to.push_back({Level::fine, "users_unseen", "",
+                    "The users of the replicas have not been compared with those of the primaries.",
+                    "", "Give +acl|list and +config|get to the user who asks."});
+  }
+  if (!has_successor) to.push_back(std::move(none));
+}
+
+Resilience judge_resilience(const Survey& survey, std::span<const ProxyView> views, Findings& to) {
+  std::set<std::string> proxies;
+  for (const ProxyView& proxy : views)
+    if (proxy.state == ProxyView::State::up) proxies.insert(proxy.address);
+  const Cuts cuts = cuts_between_primaries(survey);
+  const auto find_critical = [&](const Places& places, Bytes code, Bytes article) {
+    std::vector<std::string> names;
+    for (const auto& [name, lost] : places) {
+      const Outcome outcome =
+          !proxies.empty() && std::ranges::includes(lost, proxies)
+              ? Consequence{"no proxy would be left", "Run a proxy on another machine."}
+              : Loss(survey, cuts, lost).outcome();
+      if (!outcome) continue;
+      names.push_back(name);
+      const Level level = level_of_loss(survey, lost);
+      to.push_back({level, code, name,
+                    fmt::format("If {}{} failed, {}.", article, name, outcome->what),
+                    level == Level::unknown ? "Nodes that could not be asked do not count." : "",
+                    std::string(outcome->remedy)});
+    }
+    return names;
+  };
+  auto [machines, zones] = machines_and_zones(survey, proxies);
+  Resilience found = {.critical_machines = find_critical(machines, "critical_machine", "")};
+  const bool has_unknown_zone = zones.erase("") > 0;
+  if (zones.size() < 2) return found;
+  found.knows_zones = !has_unknown_zone;
+  found.critical_zones = find_critical(zones, "critical_zone", "zone ");
+  return found;
+}
+
+}  // namespace banyan::dashboard

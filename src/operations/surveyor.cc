@@ -1,0 +1,232 @@
+#include "operations/surveyor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "resp/request_writer.h"
+
+namespace banyan::dashboard {
+namespace {
+
+// The first nodes of a cluster that answer supply its map. The next ones are asked only whom they
+// reach. The reply grows with the cluster, so the rest are not asked.
+constexpr std::ptrdiff_t kTellers = 3, kWitnesses = 12;
+
+}  // namespace
+
+class Surveyor::Probe {
+ public:
+  Probe(Surveyor& owner, std::string address, Address to)
+      : owner_(owner), address_(std::move(address)), to_(std::move(to)) {
+    begin();
+  }
+  ~Probe() { loop().cancel(timer_); }
+  Probe(const Probe&) = delete;
+  Probe& operator=(const Probe&) = delete;
+
+  // Whether it has failed, or has been asked about all groups that the node is known to watch.
+  bool has_asked(const Node& node) const { return failures_ > 0 || asked_about_ == node.watches; }
+
+ private:
+  Loop& loop() { return owner_.loop_; }
+  Survey& survey() { return owner_.survey_; }
+  const Node* node() {
+    const auto found = survey().nodes().find(address_);
+    return found == survey().nodes().end() ? nullptr : &found->second;
+  }
+  void begin_after(Duration pause) {
+    timer_ = loop().call_after(pause, [this] { begin(); });
+  }
+
+  void begin() {
+    begun_ = loop().precise_now();
+    if (!line_) {
+      const client::Deployment& deployment = owner_.deployment_;
+      const bool is_sentinel = node() != nullptr && node()->is_sentinel;
+      line_.emplace(loop(), login_ > 0    ? owner_.options_.other_logins.at(login_ - 1)
+                            : is_sentinel ? deployment.sentinel_login
+                                          : deployment.login);
+    }
+    ask(client::Questions().add({"INFO"}), [this](const client::Replies& replies) {
+      if (replies[0].is_error()) return fail({Errc::custom, replies[0].text});
+      survey().on_info(address_, read_info(replies[0].text), loop().unix_ms());
+      failures_ = 0;
+      has_worked_ = true;
+      node() == nullptr || begun_ < views_due_ ? end_round() : inquire(*node());
+    });
+  }
+
+  template <class Then>
+  void ask(client::Questions questions, Then then) {
+    line_->ask_within(kReplyTimeout, to_, std::move(questions),
+                      [this, then = std::move(then)](const Result<client::Replies>& replies) {
+                        replies ? then(*replies) : fail(replies.error());
+                      });
+  }
+
+  std::ptrdiff_t rank() {
+    const auto& nodes = survey().nodes();
+    return std::count_if(nodes.begin(), nodes.find(address_), [](const auto& entry) {
+      return entry.second.is_up() || entry.second.state == Node::State::waiting;
+    });
+  }
+
+  void inquire(const Node& node) {
+    std::vector<Inquiry> inquiries =
+        node.is_sentinel
+            ? sentinel_inquiries(node.watches)
+            : server_inquiries(survey().kind() == Survey::Kind::cluster && rank() < kWitnesses);
+    inquiries.push_back(node.is_sentinel ? Inquiry() : owner_.options_.extra);
+    due_.resize(inquiries.size());
+    client::Questions questions;
+    for (std::size_t i = 0; i < inquiries.size(); ++i) {
+      if (begun_ < due_[i]) inquiries[i].questions.clear();
+      for (const client::Words& words : inquiries[i].questions) questions.add(words);
+    }
+    auto take = [this, inquiries, groups = node.watches](const client::Replies& replies) {
+      asked_about_ = groups;
+      take_replies(inquiries, replies);
+      views_due_ = begun_ + std::min((loop().precise_now() - begun_) * 10, kPauseMax);
+      end_round();
+    };
+    questions.count == 0 ? take({}) : ask(std::move(questions), std::move(take));
+  }
+
+  void take_replies(const std::vector<Inquiry>& inquiries, std::span<const resp::Value> replies) {
+    report_ = {.settings = std::move(report_.settings), .users = std::move(report_.users)};
+    for (std::size_t i = 0; i < inquiries.size(); ++i) {
+      const std::vector<client::Words>& questions = inquiries[i].questions;
+      if (questions.empty()) continue;
+      const std::span<const resp::Value> its = replies.first(questions.size());
+      replies = replies.subspan(its.size());
+      const bool is_refused = i > 0 && std::ranges::any_of(its, [](const resp::Value& reply) {
+                                return reply.is_error() && !reply.text.starts_with("NOQUORUM");
+                              });
+      due_[i] = begun_ + (is_refused ? kRefusalPause : inquiries[i].interval - kInterval / 2);
+      if (i + 1 == inquiries.size()) owner_.options_.on_extra(address_, its);
+      for (std::size_t j = 0; j < its.size(); ++j) report_.take(questions[j], its[j]);
+    }
+    if (!report_.known.empty() && rank() < kTellers)
+      survey().on_cluster_nodes(address_, report_.known, loop().unix_ms());
+    survey().on_report(address_, report_, loop().unix_ms());
+  }
+
+  void end_round() {
+    begin_after(std::max(kInterval - (loop().precise_now() - begun_), kInterval / 4));
+  }
+
+  void fail(const Error& cause) {
+    line_.reset();
+    due_.clear();
+    const bool is_refused = cause.code() == Errc::custom;
+    // A healthy server may close connections, as a replica does when it is promoted, so the first
+    // loss is retried at once.
+    if (std::exchange(has_worked_, false) && cause.code() != Errc::timed_out)
+      return begin_after(0us);
+    if (login_ == 0 || !is_refused) why_ = cause.describe();
+    if (is_refused && login_++ < owner_.options_.other_logins.size()) return begin_after(0us);
+    login_ = 0;
+    if (const std::size_t end = why_.find(": "); why_.starts_with(to_.to_string() + ": "))
+      why_.erase(0, end + 2);
+    survey().on_failure(address_, why_, loop().unix_ms(), is_refused);
+    begin_after(std::min(kInterval * (1 << std::min(failures_++, 4U)), kPauseMax / 2));
+  }
+
+  Surveyor& owner_;
+  const std::string address_;
+  const Address to_;
+  std::optional<client::ServerLine> line_;
+  std::size_t login_ = 0;    // 0: that of the deployment; otherwise one of the other logins
+  bool has_worked_ = false;  // the present connection
+  std::string why_;          // the last failure
+  unsigned failures_ = 0;    // consecutive failures
+  Report report_;
+  std::optional<std::set<std::string>> asked_about_;
+  Instant begun_{};
+  Instant views_due_{};       // when the commands that follow INFO are due
+  std::vector<Instant> due_;  // for each inquiry
+  TimerId timer_ = TimerId::none;
+};
+
+// Subscribes briefly to the channel of a server on which its Sentinels publish their addresses.
+class Surveyor::HelloListener final : private client::Link::Owner, private client::RawRequest {
+ public:
+  HelloListener(Surveyor& owner, const Address& to)
+      : owner_(owner),
+        link_(std::make_unique<client::Link>(owner.loop_, to, owner.deployment_.login,
+                                             static_cast<client::Link::Owner&>(*this))) {}
+  bool is_listening() const { return link_ != nullptr; }
+
+ private:
+  void on_open(client::Link& link) override {
+    link.send_raw(resp::encode_command({"SUBSCRIBE", "__sentinel__:hello"}), 2, *this);
+    link.flush();
+  }
+  void on_ended(client::Link&, const Error&) override { link_.reset(); }
+  void on_replies(Bytes bytes) override {
+    std::vector<resp::Value> replies;
+    if (resp::ReplyParser().feed(bytes, replies) && replies.size() == 2 &&
+        replies[1].items.size() == 3)
+      owner_.survey_.on_hello(replies[1].items[2].text, owner_.loop_.unix_ms());
+    link_.reset();
+  }
+
+  Surveyor& owner_;
+  std::unique_ptr<client::Link> link_;
+};
+
+// Each listed group is searched separately, because each may have Sentinels of its own.
+void Surveyor::look_for_sentinels() {
+  constexpr Duration kListening = 3s, kPause = 60s;  // Sentinels publish every two seconds
+  for (auto& [group, search] : searches_)
+    if (loop_.now() >= search.began + kListening) search.listener.reset();
+  std::erase_if(searches_,
+                [&](const auto& each) { return loop_.now() >= each.second.began + kPause; });
+  const bool is_one_search = survey_.kind() == Survey::Kind::servers && survey_.slots() == 0;
+  for (const auto& [address, node] : survey_.nodes()) {
+    const Group* const group = survey_.find_group(address);
+    const bool is_unwatched = group != nullptr && group->watched_as.empty();
+    const std::string name = is_unwatched ? group->name : "";
+    if ((!is_one_search && !is_unwatched) || searches_.contains(name)) continue;
+    const std::optional<Address> to = parse_address(address);
+    if (!to || !node.is_up() || node.facts.channels == 0) continue;
+    searches_[name] = {.listener = std::make_unique<HelloListener>(*this, *to),
+                       .began = loop_.now()};
+  }
+}
+
+Surveyor::Surveyor(Loop& loop, client::Deployment deployment, Survey& survey,
+                   SurveyorOptions options)
+    : loop_(loop),
+      deployment_(std::move(deployment)),
+      survey_(survey),
+      options_(std::move(options)) {
+  deployment_.login.database = 0;
+}
+
+Surveyor::~Surveyor() = default;
+
+void Surveyor::follow_survey() {
+  const auto& nodes = survey_.nodes();
+  std::erase_if(probes_, [&](const auto& entry) { return !nodes.contains(entry.first); });
+  for (const auto& [address, node] : nodes) {
+    if (probes_.contains(address)) continue;
+    const auto door = options_.doors.find(address);
+    if (auto to = door == options_.doors.end() ? parse_address(address) : door->second)
+      probes_[address] = std::make_unique<Probe>(*this, address, *std::move(to));
+  }
+  look_for_sentinels();
+}
+
+bool Surveyor::has_asked_all() const {
+  const auto is_asked = [this](const auto& entry) {
+    const auto node = survey_.nodes().find(entry.first);
+    return node == survey_.nodes().end() || entry.second->has_asked(node->second);
+  };
+  const auto is_listening = [](const auto& entry) {
+    return entry.second.listener != nullptr && entry.second.listener->is_listening();
+  };
+  return std::ranges::all_of(probes_, is_asked) && std::ranges::none_of(searches_, is_listening);
+}
+
+}  // namespace banyan::dashboard
