@@ -47,6 +47,7 @@ Users::Users(const commands::Registry& registry) : grammar_{.registry = registry
 }
 
 void Users::set(Bytes name, Rights rights) {
+  ++changes_;
   if (const auto known = users_.find(name); known != users_.end())
     return known->second->change(std::move(rights));
   users_.emplace(name, std::make_shared<User>(name, std::move(rights)));

@@ -76,11 +76,13 @@ class Users {
   void set(Bytes name, Rights rights);
   // Returns false if there is no such user. The default user must not be removed.
   bool remove(Bytes name);
+  std::uint64_t changes() const { return changes_; }  // the calls of set() so far
 
  private:
   Grammar grammar_;
   ByName users_;
   std::shared_ptr<User> default_;
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace banyan::users

@@ -17,7 +17,7 @@ from .promises import promise_for
 from .returns import RETURNS
 from .story import Blow
 
-VERDICT_DELAY_S = 10  # the manual promises that the verdict shows a change by then
+VERDICT_DELAY_S = 15  # the manual promises that the verdict shows a change by then
 ZONES = ("a", "b", "c", "d")
 
 

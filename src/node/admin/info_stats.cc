@@ -184,7 +184,8 @@ std::string denial_lines(Node& node) {
 std::string stats_info(Node& node) {
   const NodeTotals totals = totals_of(node);
   return traffic_lines(node, totals) + keys_lines(node, totals) + loop_lines(node, totals) +
-         fmt::format("tool_commands_processed:{}\r\n", totals.tool_commands) + denial_lines(node);
+         fmt::format("tool_commands_processed:{}\r\n", totals.tool_commands) + denial_lines(node) +
+         fmt::format("acl_changes:{}\r\n", node.shared().users.changes());
 }
 
 std::string command_stats_info(Node& node) {

@@ -153,6 +153,7 @@ constexpr MetricField kMetricFields[] = {
     {"acl_access_denied_cmd", "acl_access_denied_cmd_total", kCounter},
     {"acl_access_denied_key", "acl_access_denied_key_total", kCounter},
     {"acl_access_denied_channel", "acl_access_denied_channel_total", kCounter},
+    {"acl_changes"},
     // replication
     {"slave_priority"},
     {"connected_slaves"},

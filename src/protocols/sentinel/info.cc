@@ -74,6 +74,7 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (resp::info_index(name, "slave")) add_replica(value, info.replicas);
   if (resp::info_index(name, "refused_replica")) add_replica(value, info.refused_replicas);
   if (name == "better_replica") add_replica(value, info.better_replicas);
+  if (name == "acl_changes") info.acl_changes = parse_int(value).value_or(0);
   if (name == "master_copy_refused") info.refuses_copy = true;
   if (name == "master_host") info.primary.host = value;
   if (name == "master_port") info.primary.port = parse_port(value);

@@ -45,6 +45,7 @@ struct Info {
   bool is_syncing = false;       // it receives or loads a snapshot of its primary
   bool refuses_copy = false;     // it keeps writes that its primary lacks
   std::int64_t priority = 100;
+  std::int64_t acl_changes = 0;  // grows whenever a user is changed
   bool is_announced = true;
 };
 

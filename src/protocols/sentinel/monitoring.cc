@@ -332,6 +332,10 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
   note_role(group, peer, info, step);
   if (&peer == &group.primary && info.is_leaving != (peer.info && peer.info->is_leaving))
     group.leaving_since = info.is_leaving ? std::optional(step.now) : std::nullopt;
+  if (peer.info && peer.info->acl_changes != info.acl_changes) {  // our user may have lost a right
+    peer.health.probed_at.reset();
+    peer.are_rights_checked = false;
+  }
   peer.info = std::move(info);
   peer.info_text = text;
   peer.info_at = step.now;
