@@ -2,34 +2,13 @@
 // promoted.
 #include "base/amounts.h"
 #include "deploy/cluster_view.h"
+#include "deploy/health.h"
 #include "deploy/losses.h"
 #include "deploy/slot_moves.h"
 #include "operations/plan.h"
 
 namespace banyan::deploy {
 namespace {
-
-// The survey knows a server by the address that the teller has for it.
-std::string surveyed_address(const View& view, const Seen& member) {
-  const dashboard::ClusterNode* const node = node_at(*teller_of(view), member.self.id);
-  return node == nullptr || node->address.empty() ? member.reach : node->address;
-}
-
-dashboard::Survey survey_of(const View& view) {
-  dashboard::Survey survey({.origins = {}, .is_cluster = true});
-  const Seen& teller = *teller_of(view);
-  // Ghosts are left out, since one of them may have the address of a member.
-  std::string lines;
-  for (Bytes rest = teller.cluster_nodes; !rest.empty();)
-    if (const Bytes line = take_until(rest, '\n');
-        member_by_id(view, std::string(line.substr(0, line.find(' ')))) != nullptr)
-      lines.append(line).append("\n");
-  survey.on_cluster_nodes(surveyed_address(view, teller), dashboard::read_cluster_nodes(lines), 1);
-  for (const Seen* member : members_where(view, &Seen::is_up))
-    survey.on_info(surveyed_address(view, *member), member->facts, 1);
-  survey.conclude(1);
-  return survey;
-}
 
 NextStep wait_for_exports(const View& view) {
   constexpr std::int64_t kPauseAfterFailureS = 5;

@@ -22,13 +22,6 @@ HashesByUser wanted_hashes(const View& view, const Seen& member) {
   return hashes;
 }
 
-Bytes line_of_user(Bytes lines, const std::string& name) {
-  while (!lines.empty())
-    if (const Bytes line = take_until(lines, '\n'); line.starts_with("user " + name + " "))
-      return line;
-  return {};
-}
-
 // What the described file has beside the description's settings. A running Sentinel can change only
 // its own settings, and not those that it shares with servers.
 std::vector<Setting> placed_settings(const View& view, const Seen& member) {
@@ -71,7 +64,7 @@ std::vector<client::Words> user_changes(const View& view, const Seen& member) {
        accounts_of(view.description, wanted_hashes(view, member), member.is_sentinel)) {
     const auto present = others.extract(account.user.name);
     if (!present.empty() && present.mapped() == account.with_mark() &&
-        has_rights_of(account, line_of_user(member.users, account.user.name), has_all_channels))
+        has_rights_of(account, member.users.at(account.user.name), has_all_channels))
       continue;
     client::Words words = account.rules();
     words.insert(words.begin(), {"ACL", "SETUSER", account.user.name, "reset"});

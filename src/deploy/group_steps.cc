@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "deploy/health.h"
 #include "deploy/shape.h"
 #include "operations/plan.h"
 
@@ -11,17 +12,15 @@ namespace {
 
 using dashboard::Watched;
 
-constexpr std::size_t kOfPrimary = 0, kOfReplicas = 1, kOfSentinels = 2;  // for Seen::watched()
-
-bool is_watching(const Seen& member) { return !member.watching.empty(); }
+bool is_watching(const Seen& member) { return member.watch() != nullptr; }
 
 const Seen* member_by_address(const View& view, const std::string& address) {
   return first_where(view, [&](const Seen& member) { return member.address() == address; });
 }
 
 std::optional<Watched> entry_for(const Seen& sentinel, const Seen& member) {
-  for (std::size_t reply = 0; reply < sentinel.watching.size(); ++reply)
-    for (Watched& each : sentinel.watched(reply))
+  if (is_watching(sentinel))
+    for (Watched& each : sentinel.watch()->all())
       if (each.address == member.address()) return std::move(each);
   return std::nullopt;
 }
@@ -35,7 +34,7 @@ bool has_joined_group(const View& view, const Seen& member) {
 const Seen* agreed_primary(const View& view) {
   std::set<std::string> named;
   for (const Seen* sentinel : members_where(view, is_watching)) {
-    const Watched primary = sentinel->watched(kOfPrimary).at(0);
+    const Watched& primary = sentinel->watch()->primary;
     named.insert(primary.flags.contains("failover_in_progress") ? "" : primary.address);
   }
   const Seen* const primary = named.size() == 1 ? member_by_address(view, *named.begin()) : nullptr;
@@ -121,9 +120,10 @@ NextStep wait_for_sentinel(const View& view, const Seen& sentinel, const Seen& p
 // needs a majority of the highest number of Sentinels that any of them reports.
 NextStep forget_group_ghosts(const View& view) {
   for (const Seen* sentinel : members_where(view, is_watching))
-    for (const std::size_t reply : {kOfReplicas, kOfSentinels})
-      for (const Watched& each : sentinel->watched(reply))
-        if ((sentinel->is_wanted || reply == kOfSentinels) &&
+    for (const bool are_sentinels : {false, true})
+      for (const Watched& each :
+           are_sentinels ? sentinel->watch()->sentinels : sentinel->watch()->replicas)
+        if ((sentinel->is_wanted || are_sentinels) &&
             member_by_address(view, each.address) == nullptr &&
             (each.is_down || each.flags.contains("disconnected")))
           return sending(fmt::format("Making {} forget {}.", sentinel->name, each.address),
@@ -176,22 +176,12 @@ NextStep join_group(const View& view) {
 }
 
 NextStep hand_over_group(const View& view, const Seen& primary) {
-  client::Deployment given{
-      .origins = {{.servers = {}, .sentinel_group = view.description.group_name}}};
   const Seen& sentinel =
       *first_where(view, [](const Seen& member) { return member.is_sentinel && member.is_wanted; });
-  given.origins[0].servers.push_back(*dashboard::parse_address(sentinel.address()));
-  dashboard::Survey survey(given);
-  survey.on_info(sentinel.address(), sentinel.facts, 1);
-  const dashboard::Watch watch = {sentinel.watched(kOfPrimary).at(0),
-                                  sentinel.watched(kOfReplicas)};
-  survey.on_report(sentinel.address(), {.watches = {{view.description.group_name, watch}}}, 1);
-  for (const Seen* server : members_where(view, &Seen::is_up))
-    if (!server->is_sentinel) survey.on_info(server->address(), server->facts, 1);
-  survey.conclude(1);
   const Seen& replica =
       *first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });
-  const Result<dashboard::Plan> plan = dashboard::plan_promotion(survey, replica.address());
+  const Result<dashboard::Plan> plan =
+      dashboard::plan_promotion(survey_of(view), surveyed_address(view, replica));
   if (!plan)
     return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
                      plan.error().describe());
@@ -235,7 +225,7 @@ NextStep wait_for_majority(const View& view, const Seen& leaver) {
   const auto others =
       members_where(view, [&](const Seen& its) { return is_watching(its) && &its != &leaver; });
   for (const Seen* sentinel : members_where(view, is_watching))
-    if (others.size() <= (sentinel->watched(kOfSentinels).size() + 1) / 2)
+    if (others.size() <= (sentinel->watch()->sentinels.size() + 1) / 2)
       return make_step(Step::Kind::wait,
                        "Waiting to remove {} until {} counts fewer Sentinels, because the others "
                        "would be no majority.",

@@ -5,74 +5,71 @@
 namespace banyan::deploy {
 namespace {
 
-std::vector<const Seen*> serving_primaries(const View& view) {
-  return members_where(view, [&](const Seen& member) {
-    return member.serves_writes() &&
-           (view.description.is_cluster
-                ? owns_slots(member)
-                : group_mode().has_joined(view, member) || !member.facts.replicas.empty());
+constexpr UnixMs kNow = 1;  // a view is a single moment
+
+dashboard::Survey begin_with_group(const View& view) {
+  client::Origin sentinels{.servers = {}, .sentinel_group = view.description.group_name}, servers;
+  for (const Seen& member : view.members)
+    if (member.is_sentinel || member.facts.is_replica || !member.facts.replicas.empty())
+      if (const auto address = dashboard::parse_address(surveyed_address(view, member)))
+        (member.is_sentinel ? sentinels : servers).servers.push_back(*address);
+  client::Deployment given{.origins = {sentinels}};
+  if (!servers.servers.empty()) given.origins.push_back(servers);
+  return dashboard::Survey(given);
+}
+
+dashboard::Survey begin_with_cluster(const View& view) {
+  dashboard::Survey survey({.origins = {}, .is_cluster = true});
+  const Seen* const teller = teller_of(view);
+  if (teller == nullptr) return survey;
+  std::vector<dashboard::ClusterNode> nodes = teller->known;
+  std::erase_if(nodes, [&](const dashboard::ClusterNode& node) {  // ghosts at a member's address
+    return member_by_id(view, node.id) == nullptr &&
+           (node.is_joining || first_where(view, [&](const Seen& member) {
+                                 return member.is_up() &&
+                                        surveyed_address(view, member) == node.address;
+                               }) != nullptr);
   });
-}
-
-std::string why_not_serving(const View& view, const std::vector<const Seen*>& primaries) {
-  int slots = 0;
-  for (const Seen* primary : primaries) slots += dashboard::count_slots(primary->self.slots);
-  if (view.description.is_cluster && slots < kClusterSlots)
-    return "Some slots have no primary that takes writes.";
-  return primaries.empty() ? "No primary takes writes." : "";
-}
-
-// Returns what would be missing after the loss of this machine, or an empty text.
-std::string missing_without(const View& view, const std::vector<const Seen*>& primaries,
-                            const std::string& machine) {
-  const auto count_left = [&](auto holds) {
-    return members_where(view,
-                         [&](const Seen& member) {
-                           return member.is_up() && member.machine != machine && holds(member);
-                         })
-        .size();
-  };
-  for (const Seen* primary : primaries) {
-    const std::vector<std::string> voters = words_in(primary->facts.voters);
-    const std::size_t copies = count_left([&](const Seen& member) {
-      return !member.is_sentinel && member.shard == primary->shard &&
-             (&member == primary || !wait_for_copy(member, *primary)) &&
-             (voters.empty() || std::ranges::count(voters, member.facts.voter) > 0);
-    });
-    if (copies <= voters.size() / 2)
-      return fmt::format(
-          "too few copies of {} would be left",
-          view.description.is_cluster ? fmt::format("shard {}", primary->shard) : "the data");
-  }
-  if (!view.description.is_cluster)
-    return count_left([](const Seen& its) { return !its.watching.empty(); }) <= kSentinels / 2
-               ? "too few Sentinels would be left"
-               : "";
-  if (!view.description.has_quorum && count_left(owns_slots) <= primaries.size() / 2)
-    return "too few primaries would be left for an election";
-  return "";
-}
-
-std::string why_not_backed_up(const std::vector<const Seen*>& primaries) {
-  for (const Seen* primary : primaries) {
-    if (!primary->facts.backup) return "No backup has been reported yet.";
-    if (!primary->facts.backup->warnings().empty()) return "A backup or its log is overdue.";
-  }
-  return primaries.empty() ? "No primary reports on the backups." : "";
+  survey.on_cluster_nodes(surveyed_address(view, *teller), nodes, kNow);
+  return survey;
 }
 
 }  // namespace
 
-Health health_of(const View& view) {
-  const std::vector<const Seen*> primaries = serving_primaries(view);
-  Health health{.not_serving = why_not_serving(view, primaries),
-                .not_backed_up = why_not_backed_up(primaries)};
-  health.not_redundant = health.not_serving;
-  for (const Seen* member : members_where(view, &Seen::is_up))
-    if (const std::string missing = missing_without(view, primaries, member->machine);
-        health.not_redundant.empty() && !missing.empty())
-      health.not_redundant = fmt::format("If {} failed, {}.", member->machine, missing);
-  return health;
+std::string surveyed_address(const View& view, const Seen& member) {
+  if (!view.description.is_cluster) {
+    const bool is_named_by_ip =
+        first_where(view, [&](const Seen& other) {
+          return other.watch() != nullptr && std::ranges::count(other.watch()->all(), member.reach,
+                                                                &dashboard::Watched::address) > 0;
+        }) != nullptr;
+    return is_named_by_ip ? member.reach : member.address();
+  }
+  const Seen* const teller = teller_of(view);
+  const dashboard::ClusterNode* const node =
+      teller == nullptr ? nullptr : node_at(*teller, member.self.id);
+  return node == nullptr || node->address.empty() ? member.reach : node->address;
+}
+
+dashboard::Survey survey_of(const View& view) {
+  dashboard::Survey survey =
+      view.description.is_cluster ? begin_with_cluster(view) : begin_with_group(view);
+  // The survey takes only the reports of nodes that it knows, and each round may add some.
+  for (int round = 0; round < 3; ++round) {
+    for (const Seen& member : view.members) {
+      const std::string address = surveyed_address(view, member);
+      survey.on_machine(address, member.machine);
+      if (!member.is_up()) {
+        survey.on_failure(address, member.error, kNow, member.refuses_login);
+        continue;
+      }
+      survey.on_info(address, member.facts, kNow);
+      survey.on_report(address, member, kNow);
+    }
+    survey.conclude(kNow);
+  }
+  survey.give_up_waiting("it does not answer as a member", kNow);
+  return survey;
 }
 
 }  // namespace banyan::deploy

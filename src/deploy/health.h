@@ -1,19 +1,17 @@
-// Health: whether a deployment serves, and whether it would go on after the loss of any machine.
-// Unlike the dashboard's health check, it learns the machine of each member from the platform,
-// since the address of a pod does not identify its machine.
+// Gives the reports of the members to the survey, for its judge and its plans (src/operations).
 //
-// Threads   None; a pure function.
+// Invariants   Only members are asked, so any other node that they name counts as silent. A server
+//              that has not joined yet is no part of the survey.
+// Threads      None; pure functions.
 #pragma once
 
 #include "deploy/view.h"
+#include "operations/judge.h"
 
 namespace banyan::deploy {
 
-// Each text is a sentence that says what is wrong, or is empty if nothing is.
-struct Health {
-  std::string not_serving = {}, not_redundant = {}, not_backed_up = {};
-};
-
-Health health_of(const View& view);
+dashboard::Survey survey_of(const View& view);
+// The survey knows a member by the address that the other members have for it.
+std::string surveyed_address(const View& view, const Seen& member);
 
 }  // namespace banyan::deploy

@@ -26,7 +26,7 @@ NextStep wait_for_copy(const Seen& replica, const Seen& primary) {
 }
 
 bool has_failed_disk(const Seen& member) {
-  return member.leads() && member.facts.writes_refusal.starts_with("MISCONF");
+  return member.leads() && member.why_no_writes() == dashboard::Refusal::disk;
 }
 
 NextStep wait_for_writes(const Seen& primary) {

@@ -11,17 +11,21 @@ namespace {
 
 using resp::Value;
 
+// The questions of the judge, between those that only the steps need.
 std::vector<client::Words> questions_for(const Description& description, const Member& member) {
-  std::vector<client::Words> questions = {
-      {"INFO"}, {"ACL", "LIST"}, settings_question(description, member.is_sentinel)};
-  if (member.is_sentinel) {
-    for (const char* view : {"MASTER", "REPLICAS", "SENTINELS"})
-      questions.push_back({"SENTINEL", view, description.group_name});
-    return questions;
-  }
+  std::vector<client::Words> questions = {{"INFO"},
+                                          settings_question(description, member.is_sentinel)};
+  for (const dashboard::Inquiry& inquiry :
+       member.is_sentinel ? dashboard::sentinel_inquiries({description.group_name})
+                          : dashboard::server_inquiries(description.is_cluster))
+    for (const client::Words& words : inquiry.questions)
+      if (words[0] == "CONFIG")
+        questions[1].insert(questions[1].end(), words.begin() + 2, words.end());
+      else
+        questions.push_back(words);
+  if (member.is_sentinel) questions.push_back({"ACL", "LIST"});
   if (description.is_cluster)
-    questions.insert(questions.end(),
-                     {{"CLUSTER", "NODES"}, {"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLIENT", "INFO"}});
+    questions.insert(questions.end(), {{"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLIENT", "INFO"}});
   return questions;
 }
 
@@ -48,12 +52,11 @@ std::vector<Export> read_exports(const Value& reply, Bytes info) {
 }
 
 void read_cluster(Seen& seen, const std::vector<Value>& replies) {
-  seen.cluster_nodes = replies[3].text;
-  seen.known = dashboard::read_cluster_nodes(seen.cluster_nodes);
   for (const dashboard::ClusterNode& node : seen.known)
     if (node.is_self) seen.self = node;
-  seen.exports = read_exports(replies[4], seen.info);
-  if (const auto local = dashboard::parse_address(resp::info_item(replies[5].text, "laddr", ' ')))
+  seen.exports = read_exports(replies[replies.size() - 2], seen.info);
+  if (const auto local =
+          dashboard::parse_address(resp::info_item(replies.back().text, "laddr", ' ')))
     seen.ip = local->host;
 }
 
@@ -67,16 +70,15 @@ Result<> read_replies(Seen& seen, const Description& description, Wire::Replies 
                                               : "standalone";
   if (seen.facts.mode != mode)
     return fail("it runs in the mode " + seen.facts.mode + ", which cannot be changed");
-  const bool is_watching = !seen.is_sentinel || !replies[3].text.starts_with("ERR No such master");
-  if (!is_watching) replies.resize(3);
-  if (const auto wrong = std::ranges::find_if(replies, &Value::is_error); wrong != replies.end())
-    return fail(wrong->text);
-  for (const Value& line : replies[1].items) seen.users += line.text + "\n";
-  seen.hashes = read_hashes(seen.users);
-  const std::vector<Value>& pairs = replies[2].items;
-  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2)
-    seen.settings[pairs[i].text] = pairs[i + 1].text;
-  if (seen.is_sentinel) seen.watching.assign(replies.begin() + 3, replies.end());
+  const std::vector<client::Words> questions = questions_for(description, seen);
+  for (std::size_t i = 0; i < questions.size(); ++i) {
+    const Bytes text = replies[i].text;
+    if (replies[i].is_error() && !text.starts_with("ERR No such master") &&
+        !text.starts_with("NOQUORUM"))
+      return fail(replies[i].text);
+    seen.take(questions[i], replies[i]);
+  }
+  for (const auto& [name, line] : seen.users) seen.hashes.merge(read_hashes(line));
   if (description.is_cluster) read_cluster(seen, replies);
   return {};
 }
@@ -90,14 +92,17 @@ std::vector<Seen> ask_members(Wire& wire, const Description& description,
   std::vector<Seen> all;
   auto next = replies.begin();
   for (const Member& member : members) {
-    Seen& seen = all.emplace_back(Seen{member});
+    Seen& seen = all.emplace_back(Seen{member, {}});
     const Result<> read = member.reach.empty()
                               ? fail("it is not running")
                               : read_replies(seen, description, std::move(*next++));
     if (read) continue;
     Bytes why = read.error().text();
     if (why.starts_with(member.reach + ": ")) why.remove_prefix(member.reach.size() + 2);
-    seen = Seen{member, member.trouble.empty() ? std::string(why) : member.trouble};
+    seen = Seen{member,
+                {},
+                member.trouble.empty() ? std::string(why) : member.trouble,
+                read.error().code() == Errc::custom};
   }
   return all;
 }
@@ -111,19 +116,15 @@ void add_named(const View& view, const Seen& seen, std::map<std::string, bool>& 
   named[seen.facts.primary] = false;
   for (const auto& replica : seen.facts.replicas) named[replica.address] = false;
   for (const std::string& voter : words_in(seen.facts.voters)) named[voter] = false;
-  for (std::size_t reply = 0; reply < seen.watching.size(); ++reply)
-    for (const dashboard::Watched& each : seen.watched(reply)) named[each.address] = reply == 2;
+  if (seen.watch() == nullptr) return;
+  for (const dashboard::Watched& each : seen.watch()->all()) named[each.address] = false;
+  for (const dashboard::Watched& each : seen.watch()->sentinels) named[each.address] = true;
 }
 
 }  // namespace
 
 std::int64_t Seen::figure(Bytes field) const {
   return parse_int(resp::info_field(info, field)).value_or(0);
-}
-
-std::vector<dashboard::Watched> Seen::watched(std::size_t reply) const {
-  if (reply >= watching.size()) return {};
-  return dashboard::read_watched(watching[reply]);
 }
 
 View observe(Wire& wire, const Description& description, const HashesByUser& hashes,

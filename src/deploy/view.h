@@ -9,7 +9,7 @@
 #include "deploy/accounts.h"
 #include "deploy/members.h"
 #include "deploy/wire.h"
-#include "operations/answers.h"
+#include "operations/report.h"
 
 namespace banyan::deploy {
 
@@ -19,32 +19,32 @@ struct Export {
   std::int64_t keys = 0, keys_sent = 0, age_s = 0;  // the age is that of its last change
 };
 
-struct Seen : Member {
+struct Seen : Member, dashboard::Report {
   std::string error = {};  // why it is not up
+  bool refuses_login = false;
   dashboard::Facts facts = {};
   std::string info = {};
   HashesByUser hashes = {};
-  std::string users = {};  // the lines of ACL LIST
-  SettingValues settings = {};
 
   // Of a server in a cluster.
-  std::string cluster_nodes = {}, ip = {};
-  std::vector<dashboard::ClusterNode> known = {};
+  std::string ip = {};
   dashboard::ClusterNode self = {};
   std::vector<Export> exports = {};           // the newest first
   std::vector<std::int64_t> slot_bytes = {};  // by slot, if measure_slots() has needed them
-  // Of a Sentinel that watches the group: the replies to SENTINEL MASTER, REPLICAS and SENTINELS.
-  std::vector<resp::Value> watching = {};
 
   bool is_up() const { return error.empty(); }
   bool leads() const { return is_up() && !is_sentinel && !facts.is_replica; }
+  dashboard::Refusal why_no_writes() const { return dashboard::refusal_of(facts.writes_refusal); }
   // A full primary counts, because it serves reads and deletions, and must not block a remedy.
   bool serves_writes() const {
-    return leads() && (facts.writes_refusal.empty() || facts.writes_refusal.starts_with("OOM"));
+    return leads() && (why_no_writes() == dashboard::Refusal::none ||
+                       why_no_writes() == dashboard::Refusal::memory);
   }
   std::int64_t figure(Bytes field) const;  // a number in INFO, or 0
-  // Returns what a Sentinel says of the primary (0), the replicas (1) or the other Sentinels (2).
-  std::vector<dashboard::Watched> watched(std::size_t reply) const;
+  // Returns what a Sentinel says of the group, or null if it does not watch it.
+  const dashboard::Watch* watch() const {
+    return watches.empty() ? nullptr : &watches.begin()->second;
+  }
 };
 
 struct View {

@@ -73,18 +73,12 @@ Companion look_at_backup_of(Wire& wire, const Seen& primary, const Service& serv
             fmt::format("{} cannot be seen, because {} does not list its clients.",
                         name_of(service), primary.name)};
   const Bytes digest = backup_digest_in(replies->front().text, rendered);
-  if (primary.facts.relays.empty() ||
-      (digest.empty() && resp::info_field(primary.info, "backup_age_seconds").empty()))
+  if (primary.facts.relays.empty() || (digest.empty() && !primary.facts.backup))
     return {service, State::absent,
             fmt::format(
                 "{} does not record the writes of {}. See whether it runs, and what its log says.",
                 name_of(service), primary.name)};
-  Companion backup = compare(service, digest, rendered);
-  if (const std::vector<std::string> late = primary.facts.backup.warnings();
-      backup.state == State::as_described && !late.empty())
-    return {service, State::doubtful,
-            fmt::format("{} runs, but {}.", name_of(service), late.front())};
-  return backup;
+  return compare(service, digest, rendered);
 }
 
 Companion look_at_backup(Wire& wire, const View& view, const Service& service, Bytes rendered) {

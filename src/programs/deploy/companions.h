@@ -21,6 +21,10 @@ struct Companion {
   Service service;
   State state = State::as_described;
   std::string text = {};  // a sentence, unless it is as described
+
+  bool is_dead_proxy() const {
+    return service.kind == Service::Kind::proxy && state == State::absent;
+  }
 };
 
 Layout layout_of(const View& view, const std::string& host, bool is_local);

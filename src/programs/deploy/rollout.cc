@@ -43,6 +43,20 @@ bool saves(const client::Words& words) {
   return words == client::Words{"CONFIG", "REWRITE"} || words == client::Words{"ACL", "SAVE"};
 }
 
+std::vector<std::string> findings_of(const View& view, const std::vector<Companion>& companions) {
+  using State = dashboard::ProxyView::State;
+  std::vector<dashboard::ProxyView> proxies;
+  for (const Companion& its : companions)
+    if (its.service.kind == Service::Kind::proxy)
+      proxies.push_back({.address = dashboard::address_text(its.service.host, its.service.instance),
+                         .state = its.is_dead_proxy() ? State::down : State::up,
+                         .error = its.text});
+  std::vector<std::string> texts;
+  for (const dashboard::Finding& finding : dashboard::judge(survey_of(view), {proxies}).findings)
+    if (finding.level != dashboard::Level::fine) texts.push_back(dashboard::lines_of(finding));
+  return texts;
+}
+
 class Rollout {
  public:
   Rollout(Files& files, Loop& loop, const Sources& sources, const CommandLine& told)
@@ -113,14 +127,16 @@ class Rollout {
           if ((member.is_outdated = restarts())) outdated_.insert(member.facts.run_id);
         return view;
       }
-      if (os::monotonic_now() >= end)
-        return fail(fmt::format(
-            "nothing was changed, because not all servers can be used:{}\n{}", absent,
-            absent.contains("WRONGPASS")
-                ? fmt::format("The first line of {}/{} must be a password that the servers know.",
-                              sources_.folder, kInternalUser)
-                : "Install the rendered files on their machines. If a machine is lost, remove it "
-                  "from the description."));
+      if (os::monotonic_now() < end) continue;
+      if (!sources_.record.empty())
+        for (const std::string& lines : findings_of(view, {})) say("Warning: " + lines);
+      return fail(fmt::format(
+          "nothing was changed, because not all servers can be used:{}\n{}", absent,
+          absent.contains("WRONGPASS")
+              ? fmt::format("The first line of {}/{} must be a password that the servers know.",
+                            sources_.folder, kInternalUser)
+              : "Install the rendered files on their machines. If a machine is lost, remove it "
+                "from the description."));
     }
   }
 
@@ -153,9 +169,12 @@ class Rollout {
         outlook.at_restart.push_back(fmt::format(
             "Make {} log in with the first password of the user {}.", member.name, kInternalUser));
     for (const Companion& its : companions)
-      if (its.state != Companion::State::as_described)
+      if (its.state != Companion::State::as_described && !its.is_dead_proxy())
         (its.state == Companion::State::outdated ? outlook.at_restart : outlook.warnings)
             .push_back(its.text);
+    if (!outlook.creates)
+      for (std::string& lines : findings_of(view, companions))
+        outlook.warnings.push_back(std::move(lines));
     return outlook;
   }
 
@@ -290,8 +309,6 @@ class Rollout {
   void conclude(const View& view, const std::vector<Companion>& companions) const {
     const Description& description = sources_.description;
     say("The servers are as described.");
-    if (const Health health = health_of(view); !health.not_redundant.empty())
-      say("Warning: " + health.not_redundant);
     const Outlook outlook = whole_outlook(view, companions);
     for (const std::string& line : outlook.warnings) say("Warning: " + line);
     if (!outlook.at_restart.empty())

@@ -45,9 +45,12 @@ class Pass {
     tools_.wire.log_in(passwords_.internal, description_.tls.has_value());
     view_ = deploy::observe(tools_.wire, description_, passwords_.hashes,
                             inventory_.members(sets_, passwords_.internal));
-    report_.health = deploy::health_of(view_);
     report_.has_backups = description_.backup.has_value();
-    if (awaits_restore()) report_.health->not_serving = "The backup has not been restored yet.";
+    report_.verdict =
+        dashboard::judge(deploy::survey_of(view_), {.has_backups = report_.has_backups});
+    if (auto& findings = report_.verdict->findings; awaits_restore())
+      findings.insert(findings.begin(), {dashboard::Level::bad, "not_restored", "",
+                                         "The backup has not been restored yet."});
     if (description_.is_paused) return Step{Step::Kind::blocked, "The resource is paused."};
     TRY_DO(label_roles());
     TRY_DO(remove_released_claims());

@@ -2,6 +2,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace banyan::kubernetes {
 namespace {
@@ -21,17 +22,44 @@ Bytes reason_of(StepKind kind) {
   return kind == StepKind::done ? "AsDescribed" : kind == StepKind::blocked ? "Blocked" : "Working";
 }
 
+Bytes status_of(const dashboard::Finding* fault) {
+  return fault == nullptr                            ? "True"
+         : fault->level == dashboard::Level::unknown ? "Unknown"
+                                                     : "False";
+}
+
+// The condition holds unless there is, or may be, an outage, or a finding has one of these codes.
+// Writes that are refused do not keep the backups from running.
+Condition condition_of(const Report& report, Bytes type, std::initializer_list<Bytes> codes) {
+  if (!report.verdict || report.verdict->is_searching) return {type, "Unknown", "NotObserved", ""};
+  const dashboard::Finding* fault = report.verdict->find(codes);
+  for (const dashboard::Finding& each : report.verdict->findings)
+    if (fault == nullptr &&
+        (each.level == dashboard::Level::bad || each.code == "primary_unseen") &&
+        (type != "BackedUp" || each.code != "writes_refused"))
+      fault = &each;
+  return {type, status_of(fault), "Observed", fault == nullptr ? "" : fault->sentences()};
+}
+
+Condition health_condition_of(const Report& report) {
+  constexpr std::size_t kShown = 20;  // Kubernetes limits the length of a message
+  if (!report.verdict) return {"Healthy", "Unknown", "NotObserved", ""};
+  std::vector<std::string> texts;
+  for (const dashboard::Finding& each : report.verdict->findings)
+    if (each.level != dashboard::Level::fine && texts.size() < kShown)
+      texts.push_back(dashboard::lines_of(each));
+  return {"Healthy", status_of(texts.empty() ? nullptr : &report.verdict->findings.front()),
+          "Observed", fmt::format("{}", fmt::join(texts, "\n"))};
+}
+
 std::vector<Condition> conditions_of(const Report& report) {
   std::vector<Condition> all = {{"Ready", report.kind == StepKind::done ? "True" : "False",
                                  reason_of(report.kind), report.text}};
-  const auto add = [&](Bytes type, std::string deploy::Health::*fault) {
-    if (!report.health) return all.push_back({type, "Unknown", "NotObserved", ""});
-    const std::string& text = *report.health.*fault;
-    all.push_back({type, text.empty() ? "True" : "False", "Observed", text});
-  };
-  add("Available", &deploy::Health::not_serving);
-  add("Redundant", &deploy::Health::not_redundant);
-  if (report.has_backups) add("BackedUp", &deploy::Health::not_backed_up);
+  all.push_back(condition_of(report, "Available", {}));
+  all.push_back(condition_of(report, "Redundant", {"critical_machine"}));
+  if (report.has_backups)
+    all.push_back(condition_of(report, "BackedUp", {"backups_missing", "backups_behind"}));
+  all.push_back(health_condition_of(report));
   return all;
 }
 

@@ -17,6 +17,7 @@ dashboard::Survey survey_around(Loop& loop, const Access& access, const Fields& 
   client::Deployment deployment{.origins = {{.servers = {given}}}};
   dashboard::SurveyorOptions options{.doors = {{given.to_string(), access.address}}};
   client::Login login;
+  login.tool_name = "banyan-doctor";
   login.user = access.user;
   login.password = access.password;
   login.is_encrypted = access.is_encrypted;
