@@ -6,7 +6,7 @@
 namespace banyan::deploy {
 namespace {
 
-using dashboard::ClusterNode;
+using operations::ClusterNode;
 
 bool is_new_cluster(const Seen& teller) {
   return std::ranges::all_of(teller.known,
@@ -134,10 +134,10 @@ NextStep wait_for_agreement(const View& view) {
 
 // Each shard that has no slots gets its share of those that have no owner.
 NextStep assign_slots(const View& view, const Seen& teller) {
-  dashboard::SlotRanges owned;
+  operations::SlotRanges owned;
   for (const ClusterNode& node : teller.known)
     owned.insert(owned.end(), node.slots.begin(), node.slots.end());
-  dashboard::SlotRanges free = slots_outside(dashboard::join_slots(owned));
+  operations::SlotRanges free = slots_outside(operations::join_slots(owned));
   if (free.empty()) return std::nullopt;
   std::vector<const Seen*> takers;
   for (int shard = 0; shard < view.description.shards; ++shard)
@@ -147,9 +147,9 @@ NextStep assign_slots(const View& view, const Seen& teller) {
   std::vector<Wire::Call> calls;
   for (int left = static_cast<int>(takers.size()); const Seen* taker : takers) {
     client::Words words = {"CLUSTER", "ADDSLOTSRANGE"};
-    const int share = (dashboard::count_slots(free) + left - 1) / left;
+    const int share = (operations::count_slots(free) + left - 1) / left;
     --left;
-    for (const auto& [first, last] : dashboard::take_slots(free, share))
+    for (const auto& [first, last] : operations::take_slots(free, share))
       words.insert(words.end(), {std::to_string(first), std::to_string(last)});
     if (words.size() > 2) calls.push_back({taker->reach, {std::move(words)}});
   }

@@ -37,7 +37,7 @@ NextStep move_slots(const View& view) {
     words.insert(words.end(), {std::to_string(first), std::to_string(last)});
   words.insert(words.end(), {"NODE", target->self.id});
   Step step = sending(
-      fmt::format("Moving {} from {} to {}.", counted(dashboard::count_slots(slots), "slot"),
+      fmt::format("Moving {} from {} to {}.", counted(operations::count_slots(slots), "slot"),
                   source->name, target->name),
       {{source->reach, {std::move(words)}}});
   step.squeezed = target;
@@ -47,7 +47,7 @@ NextStep move_slots(const View& view) {
 // All members are up here, so a node with another id is a ghost as soon as its link is down.
 NextStep forget_cluster_ghosts(const View& view) {
   for (const Seen* member : members_where(view, &Seen::is_wanted))
-    for (const dashboard::ClusterNode& node : member->known) {
+    for (const operations::ClusterNode& node : member->known) {
       if (node.is_joining || member_by_id(view, node.id) != nullptr) continue;
       if (node.is_connected && !node.has_failed)
         return make_step(Step::Kind::wait,
@@ -81,8 +81,8 @@ const Seen* successor_of(const View& view, const Seen& primary) {
 NextStep hand_over_shard(const View& view, const Seen& primary) {
   const Seen* const successor = successor_of(view, primary);
   if (successor == nullptr) return std::nullopt;
-  const Result<dashboard::Plan> plan =
-      dashboard::plan_promotion(survey_of(view), surveyed_address(view, *successor));
+  const Result<operations::Plan> plan =
+      operations::plan_promotion(survey_of(view), surveyed_address(view, *successor));
   if (!plan)
     return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
                      plan.error().describe());

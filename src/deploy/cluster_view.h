@@ -25,8 +25,8 @@ inline const Seen* teller_of(const View& view) {
 }
 
 // Returns what `member` knows of the node with this id, or null.
-inline const dashboard::ClusterNode* node_at(const Seen& member, const std::string& id) {
-  const auto found = std::ranges::find(member.known, id, &dashboard::ClusterNode::id);
+inline const operations::ClusterNode* node_at(const Seen& member, const std::string& id) {
+  const auto found = std::ranges::find(member.known, id, &operations::ClusterNode::id);
   return found == member.known.end() || found->is_joining ? nullptr : &*found;
 }
 
@@ -46,8 +46,8 @@ inline bool is_in_wanted_shard(const View& view, const Seen& member) {
 }
 
 // `slots` must be sorted.
-inline dashboard::SlotRanges slots_outside(const dashboard::SlotRanges& slots) {
-  dashboard::SlotRanges outside;
+inline operations::SlotRanges slots_outside(const operations::SlotRanges& slots) {
+  operations::SlotRanges outside;
   int next = 0;
   for (const auto& [first, last] : slots) {
     if (first > next) outside.emplace_back(next, first - 1);
@@ -63,7 +63,7 @@ inline bool has_even_slots(const View& view) {
   const std::vector<const Seen*> owners = members_where(view, owns_slots);
   return std::ssize(owners) == view.description.shards &&
          std::ranges::all_of(owners, [&](const Seen* owner) {
-           const int count = dashboard::count_slots(owner->self.slots);
+           const int count = operations::count_slots(owner->self.slots);
            return is_in_wanted_shard(view, *owner) && count >= share && count <= share + 1;
          });
 }

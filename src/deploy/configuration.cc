@@ -115,7 +115,7 @@ Options proxy_options(const Description& description, const std::string& host,
   Options options;
   for (const int port : {description.proxy_port, description.proxy_port + 1}) {
     const std::string address =
-        dashboard::address_text(is_ip_address(host) ? host : "0.0.0.0", std::to_string(port));
+        operations::address_text(is_ip_address(host) ? host : "0.0.0.0", std::to_string(port));
     // A listener with TLS needs a plain address too, which only its own machine can reach.
     const std::string local = fmt::format("{}:{}", host.starts_with("127.") ? host : "127.0.0.1",
                                           port + kPlainProxyPortAbove);

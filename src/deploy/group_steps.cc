@@ -10,7 +10,7 @@
 namespace banyan::deploy {
 namespace {
 
-using dashboard::Watched;
+using operations::Watched;
 
 bool is_watching(const Seen& member) { return member.watch() != nullptr; }
 
@@ -180,8 +180,8 @@ NextStep hand_over_group(const View& view, const Seen& primary) {
       *first_where(view, [](const Seen& member) { return member.is_sentinel && member.is_wanted; });
   const Seen& replica =
       *first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });
-  const Result<dashboard::Plan> plan =
-      dashboard::plan_promotion(survey_of(view), surveyed_address(view, replica));
+  const Result<operations::Plan> plan =
+      operations::plan_promotion(survey_of(view), surveyed_address(view, replica));
   if (!plan)
     return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
                      plan.error().describe());

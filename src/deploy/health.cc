@@ -7,23 +7,23 @@ namespace {
 
 constexpr UnixMs kNow = 1;  // a view is a single moment
 
-dashboard::Survey begin_with_group(const View& view) {
+operations::Survey begin_with_group(const View& view) {
   client::Origin sentinels{.servers = {}, .sentinel_group = view.description.group_name}, servers;
   for (const Seen& member : view.members)
     if (member.is_sentinel || member.facts.is_replica || !member.facts.replicas.empty())
-      if (const auto address = dashboard::parse_address(surveyed_address(view, member)))
+      if (const auto address = operations::parse_address(surveyed_address(view, member)))
         (member.is_sentinel ? sentinels : servers).servers.push_back(*address);
   client::Deployment given{.origins = {sentinels}};
   if (!servers.servers.empty()) given.origins.push_back(servers);
-  return dashboard::Survey(given);
+  return operations::Survey(given);
 }
 
-dashboard::Survey begin_with_cluster(const View& view) {
-  dashboard::Survey survey({.origins = {}, .is_cluster = true});
+operations::Survey begin_with_cluster(const View& view) {
+  operations::Survey survey({.origins = {}, .is_cluster = true});
   const Seen* const teller = teller_of(view);
   if (teller == nullptr) return survey;
-  std::vector<dashboard::ClusterNode> nodes = teller->known;
-  std::erase_if(nodes, [&](const dashboard::ClusterNode& node) {  // ghosts at a member's address
+  std::vector<operations::ClusterNode> nodes = teller->known;
+  std::erase_if(nodes, [&](const operations::ClusterNode& node) {  // ghosts at a member's address
     return member_by_id(view, node.id) == nullptr &&
            (node.is_joining || first_where(view, [&](const Seen& member) {
                                  return member.is_up() &&
@@ -41,18 +41,18 @@ std::string surveyed_address(const View& view, const Seen& member) {
     const bool is_named_by_ip =
         first_where(view, [&](const Seen& other) {
           return other.watch() != nullptr && std::ranges::count(other.watch()->all(), member.reach,
-                                                                &dashboard::Watched::address) > 0;
+                                                                &operations::Watched::address) > 0;
         }) != nullptr;
     return is_named_by_ip ? member.reach : member.address();
   }
   const Seen* const teller = teller_of(view);
-  const dashboard::ClusterNode* const node =
+  const operations::ClusterNode* const node =
       teller == nullptr ? nullptr : node_at(*teller, member.self.id);
   return node == nullptr || node->address.empty() ? member.reach : node->address;
 }
 
-dashboard::Survey survey_of(const View& view) {
-  dashboard::Survey survey =
+operations::Survey survey_of(const View& view) {
+  operations::Survey survey =
       view.description.is_cluster ? begin_with_cluster(view) : begin_with_group(view);
   // The survey takes only the reports of nodes that it knows, and each round may add some.
   for (int round = 0; round < 3; ++round) {

@@ -10,7 +10,7 @@
 
 namespace banyan::deploy {
 
-dashboard::Survey survey_of(const View& view);
+operations::Survey survey_of(const View& view);
 // The survey knows a member by the address that the other members have for it.
 std::string surveyed_address(const View& view, const Seen& member);
 

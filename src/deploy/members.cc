@@ -49,7 +49,7 @@ std::vector<std::vector<Machine>> kept_machines(const Description& description, 
 
 }  // namespace
 
-std::string Member::address() const { return dashboard::address_text(host, std::to_string(port)); }
+std::string Member::address() const { return operations::address_text(host, std::to_string(port)); }
 
 bool is_ip_address(Bytes host) {
   return host.contains(':') || host.find_first_not_of("0123456789.") == Bytes::npos;

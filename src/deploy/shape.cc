@@ -16,7 +16,7 @@ NextStep wait_for_absent(const View& view) {
 NextStep wait_for_copy(const Seen& replica, const Seen& primary) {
   // Writes pause during a handover until the replica has applied what it lacks.
   constexpr std::int64_t kLagMax = 8 << 20;
-  const dashboard::Facts& facts = replica.facts;
+  const operations::Facts& facts = replica.facts;
   if (!facts.copy_error.empty())
     return make_step(Step::Kind::wait, "Waiting for {}, which {}.", replica.name, facts.copy_error);
   if (!facts.is_replica || !facts.is_linked || facts.is_loading ||
@@ -26,7 +26,7 @@ NextStep wait_for_copy(const Seen& replica, const Seen& primary) {
 }
 
 bool has_failed_disk(const Seen& member) {
-  return member.leads() && member.why_no_writes() == dashboard::Refusal::disk;
+  return member.leads() && member.why_no_writes() == operations::Refusal::disk;
 }
 
 NextStep wait_for_writes(const Seen& primary) {

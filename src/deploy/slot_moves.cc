@@ -8,8 +8,8 @@
 namespace banyan::deploy {
 namespace {
 
-using dashboard::count_slots;
-using dashboard::SlotRanges;
+using operations::count_slots;
+using operations::SlotRanges;
 
 struct Holder {
   const Seen* primary;
@@ -49,15 +49,15 @@ std::optional<Move> make_move(std::vector<Holder>& holders) {
       owned.push_back(holder.slots);
     else
       spare.insert(spare.end(), holder.slots.begin(), holder.slots.end());
-  const std::vector<SlotRanges> arrivals = dashboard::balance_counts(owned, std::move(spare));
+  const std::vector<SlotRanges> arrivals = operations::balance_counts(owned, std::move(spare));
   for (std::size_t i = 0; i < arrivals.size(); ++i) {
     if (arrivals[i].empty()) continue;
     for (Holder& source : holders) {
-      const SlotRanges slots = dashboard::common_slots(arrivals[i], source.slots);
+      const SlotRanges slots = operations::common_slots(arrivals[i], source.slots);
       if (slots.empty()) continue;
-      source.slots = dashboard::common_slots(source.slots, slots_outside(slots));
+      source.slots = operations::common_slots(source.slots, slots_outside(slots));
       holders[i].slots.insert(holders[i].slots.end(), slots.begin(), slots.end());
-      holders[i].slots = dashboard::join_slots(holders[i].slots);
+      holders[i].slots = operations::join_slots(holders[i].slots);
       return Move{source.primary, holders[i].primary, slots};
     }
   }
@@ -138,7 +138,7 @@ void measure_slots(Wire& wire, Seen& source) {
   constexpr int kSlotsAtOnce = 256;
   source.slot_bytes.assign(kClusterSlots, 0);
   for (SlotRanges left = source.self.slots; !left.empty();)
-    if (!measure_range(wire, source, dashboard::take_slots(left, kSlotsAtOnce))) return;
+    if (!measure_range(wire, source, operations::take_slots(left, kSlotsAtOnce))) return;
 }
 
 }  // namespace banyan::deploy

@@ -11,7 +11,7 @@ namespace banyan::deploy {
 
 struct Move {
   const Seen *source, *target;  // in the view
-  dashboard::SlotRanges slots;
+  operations::SlotRanges slots;
 };
 
 // Returns the moves in their order. There are none while a slot or a shard has no primary.

@@ -102,7 +102,7 @@ NextStep restart_stranded(const View& view) {
   constexpr std::int64_t kStrandedS = 10;
   if (wait_for_absent(view)) return std::nullopt;
   for (const Seen* replica : members_where(view, &Seen::is_outdated)) {
-    const dashboard::Facts& facts = replica->facts;
+    const operations::Facts& facts = replica->facts;
     const std::int64_t down_s = replica->figure("master_link_down_since_seconds");
     if (facts.is_replica && !facts.is_linked && !facts.is_loading && facts.copy_error.empty() &&
         replica->figure("master_sync_in_progress") == 0 &&

@@ -15,9 +15,9 @@ using resp::Value;
 std::vector<client::Words> questions_for(const Description& description, const Member& member) {
   std::vector<client::Words> questions = {{"INFO"},
                                           settings_question(description, member.is_sentinel)};
-  for (const dashboard::Inquiry& inquiry :
-       member.is_sentinel ? dashboard::sentinel_inquiries({description.group_name})
-                          : dashboard::server_inquiries(description.is_cluster))
+  for (const operations::Inquiry& inquiry :
+       member.is_sentinel ? operations::sentinel_inquiries({description.group_name})
+                          : operations::server_inquiries(description.is_cluster))
     for (const client::Words& words : inquiry.questions)
       if (words[0] == "CONFIG")
         questions[1].insert(questions[1].end(), words.begin() + 2, words.end());
@@ -52,11 +52,11 @@ std::vector<Export> read_exports(const Value& reply, Bytes info) {
 }
 
 void read_cluster(Seen& seen, const std::vector<Value>& replies) {
-  for (const dashboard::ClusterNode& node : seen.known)
+  for (const operations::ClusterNode& node : seen.known)
     if (node.is_self) seen.self = node;
   seen.exports = read_exports(replies[replies.size() - 2], seen.info);
   if (const auto local =
-          dashboard::parse_address(resp::info_item(replies.back().text, "laddr", ' ')))
+          operations::parse_address(resp::info_item(replies.back().text, "laddr", ' ')))
     seen.ip = local->host;
 }
 
@@ -64,7 +64,7 @@ Result<> read_replies(Seen& seen, const Description& description, Wire::Replies 
   TRY(std::vector<Value> replies, std::move(got));
   if (replies[0].is_error()) return fail(replies[0].text);
   seen.info = replies[0].text;
-  seen.facts = dashboard::read_info(seen.info);
+  seen.facts = operations::read_info(seen.info);
   const Bytes mode = seen.is_sentinel         ? "sentinel"
                      : description.is_cluster ? "cluster"
                                               : "standalone";
@@ -109,7 +109,7 @@ std::vector<Seen> ask_members(Wire& wire, const Description& description,
 
 // The addresses that this member names, and for each whether it is that of a Sentinel.
 void add_named(const View& view, const Seen& seen, std::map<std::string, bool>& named) {
-  for (const dashboard::ClusterNode& node : seen.known)
+  for (const operations::ClusterNode& node : seen.known)
     if (std::ranges::none_of(view.members, [&](const Seen& its) { return its.self.id == node.id; }))
       named[node.address] = false;
   if (view.description.is_cluster) return;
@@ -117,8 +117,8 @@ void add_named(const View& view, const Seen& seen, std::map<std::string, bool>& 
   for (const auto& replica : seen.facts.replicas) named[replica.address] = false;
   for (const std::string& voter : words_in(seen.facts.voters)) named[voter] = false;
   if (seen.watch() == nullptr) return;
-  for (const dashboard::Watched& each : seen.watch()->all()) named[each.address] = false;
-  for (const dashboard::Watched& each : seen.watch()->sentinels) named[each.address] = true;
+  for (const operations::Watched& each : seen.watch()->all()) named[each.address] = false;
+  for (const operations::Watched& each : seen.watch()->sentinels) named[each.address] = true;
 }
 
 }  // namespace
@@ -141,7 +141,7 @@ void find_leavers(Wire& wire, View& view) {
     for (; read < view.members.size(); ++read) add_named(view, view.members[read], named);
     std::vector<Member> candidates;
     for (const auto& [address, is_sentinel] : named)
-      if (const auto at = dashboard::parse_address(address); at && asked.insert(address).second)
+      if (const auto at = operations::parse_address(address); at && asked.insert(address).second)
         candidates.emplace_back(member_at(view.description, at->host, at->port, is_sentinel))
             .is_wanted = false;
     for (Seen& seen : ask_members(wire, view.description, candidates)) {

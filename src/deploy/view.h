@@ -19,30 +19,30 @@ struct Export {
   std::int64_t keys = 0, keys_sent = 0, age_s = 0;  // the age is that of its last change
 };
 
-struct Seen : Member, dashboard::Report {
+struct Seen : Member, operations::Report {
   std::string error = {};  // why it is not up
   bool refuses_login = false;
-  dashboard::Facts facts = {};
+  operations::Facts facts = {};
   std::string info = {};
   HashesByUser hashes = {};
 
   // Of a server in a cluster.
   std::string ip = {};
-  dashboard::ClusterNode self = {};
+  operations::ClusterNode self = {};
   std::vector<Export> exports = {};           // the newest first
   std::vector<std::int64_t> slot_bytes = {};  // by slot, if measure_slots() has needed them
 
   bool is_up() const { return error.empty(); }
   bool leads() const { return is_up() && !is_sentinel && !facts.is_replica; }
-  dashboard::Refusal why_no_writes() const { return dashboard::refusal_of(facts.writes_refusal); }
+  operations::Refusal why_no_writes() const { return operations::refusal_of(facts.writes_refusal); }
   // A full primary counts, because it serves reads and deletions, and must not block a remedy.
   bool serves_writes() const {
-    return leads() && (why_no_writes() == dashboard::Refusal::none ||
-                       why_no_writes() == dashboard::Refusal::memory);
+    return leads() && (why_no_writes() == operations::Refusal::none ||
+                       why_no_writes() == operations::Refusal::memory);
   }
   std::int64_t figure(Bytes field) const;  // a number in INFO, or 0
   // Returns what a Sentinel says of the group, or null if it does not watch it.
-  const dashboard::Watch* watch() const {
+  const operations::Watch* watch() const {
     return watches.empty() ? nullptr : &watches.begin()->second;
   }
 };
@@ -58,6 +58,6 @@ View observe(Wire& wire, const Description& description, const HashesByUser& has
 // Adds the leavers that the members name. On plain machines nothing else knows of them.
 void find_leavers(Wire& wire, View& view);
 
-using dashboard::words_in;
+using operations::words_in;
 
 }  // namespace banyan::deploy

@@ -18,7 +18,7 @@ void Wire::log_in(std::string password, bool is_encrypted) {
 std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
   std::vector<Replies> replies(calls.size(), fail(Errc::closed, "the request was not sent"));
   if (calls.empty()) return replies;
-  std::optional<dashboard::Caller> caller;
+  std::optional<operations::Caller> caller;
   await_([&](Task done) {
     auto callbacks = gather<Replies>(calls.size(),
                                      [&, done = std::move(done)](std::vector<Replies> all) mutable {
@@ -40,7 +40,7 @@ Result<> Wire::order(const std::vector<Call>& calls) {
     if (!replies) return std::unexpected(std::move(replies).error());
     for (std::size_t i = 0; i < replies->size(); ++i) {
       const client::Words& words = each.commands[i];
-      if (dashboard::is_refusal({each.address, words}, (*replies)[i]))
+      if (operations::is_refusal({each.address, words}, (*replies)[i]))
         return fail(fmt::format("{} refuses {} {}: {}", each.address, words[0],
                                 words.size() > 1 ? words[1] : "", (*replies)[i].text));
     }

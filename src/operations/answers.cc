@@ -7,7 +7,7 @@
 #include "base/number.h"
 #include "resp/info_text.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using resp::info_index;
@@ -266,4 +266,4 @@ std::vector<Watched> read_watched(const resp::Value& reply) {
   return all;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

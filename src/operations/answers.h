@@ -16,7 +16,7 @@
 #include "resp/value.h"
 #include "topology/cluster_nodes.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // Why a server refuses commands, by the code of its error.
 enum class Refusal : std::uint8_t { none, memory, disk, replicas, cluster, pause, site_lag, other };
@@ -106,4 +106,4 @@ std::vector<Watched> read_watched(const resp::Value& reply);
 std::string address_text(Bytes host, Bytes port);  // "[::1]:6379"
 std::optional<Address> parse_address(Bytes text);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 TEST(DashboardAnswers, read_a_primary) {
@@ -38,4 +38,4 @@ TEST(DashboardAnswers, have_addresses) {
 }
 
 }  // namespace
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

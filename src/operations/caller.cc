@@ -5,7 +5,7 @@
 
 #include "operations/answers.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 using resp::Value;
 
@@ -142,4 +142,4 @@ void Caller::call_each(std::vector<Order> orders, bool stops_at_error,
                                      std::move(on_replies), std::vector<Value>()));
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -16,7 +16,7 @@
 
 #include "client/line.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 struct Order {
   std::string address;
@@ -87,4 +87,4 @@ class Caller {
   std::uint64_t last_session_ = 0;
 };
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

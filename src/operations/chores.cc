@@ -9,7 +9,7 @@
 #include "operations/plan.h"
 #include "resp/info_text.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using resp::Value;
@@ -337,4 +337,4 @@ Progress look_at_chore(const Plan& plan, std::size_t step, const Survey& survey,
   return done_with(plan.newcomer + " has joined the cluster.");
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

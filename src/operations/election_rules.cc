@@ -4,7 +4,7 @@
 #include "base/amounts.h"
 #include "operations/rules.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 void judge_quorum(const std::string& address, const std::string& name, const Watch& watch,
@@ -154,4 +154,4 @@ void judge_voters(const Survey& survey, const Group& group, Findings& to) {
                                     fmt::join(names, " "))});
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -7,7 +7,7 @@
 
 #include "operations/survey.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 class Imagined {
  public:
@@ -64,4 +64,4 @@ class Imagined {
   std::map<std::string, std::string> fields_;
 };
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -4,7 +4,7 @@
 
 #include "operations/rules.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using Kind = Survey::Kind;
@@ -264,4 +264,4 @@ std::string lines_of(const Finding& finding) {
                      finding.remedy);
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -16,7 +16,7 @@
 #include "operations/proxy_view.h"
 #include "operations/survey.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // `fine` marks a remark on a choice that the operator may have made on purpose, and `bad` an
 // outage.
@@ -56,4 +56,4 @@ Bytes why_never_promoted(const Node& node);
 // The finding as text: one line, and an indented one with the remedy. It has no final line end.
 std::string lines_of(const Finding& finding);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

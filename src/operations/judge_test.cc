@@ -7,7 +7,7 @@
 #include "client/url.h"
 #include "operations/imagined_for_test.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 constexpr const char* kAnyMachine = "Serving; any one machine may fail.";
@@ -373,4 +373,4 @@ TEST(JudgeAtTheStart, a_primary_that_was_not_asked_yet_is_no_outage) {
 }
 
 }  // namespace
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

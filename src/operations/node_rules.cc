@@ -1,7 +1,7 @@
 // What a node reports about itself and about its links.
 #include "operations/rules.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 void judge_copy(const std::string& address, const Node& node, Findings& to) {
@@ -157,4 +157,4 @@ void judge_node(const Survey& survey, const std::string& address, const Node& no
   if (!node.facts.is_replica) judge_site(address, node, to);
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 std::vector<std::string> Plan::commands() const {
   std::vector<std::string> lines;
@@ -51,4 +51,4 @@ Progress Plan::look(std::size_t step, const Survey& survey,
                    : look_at_slots(*this, step, survey, replies);
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -18,7 +18,7 @@
 #include "operations/slot_ranges.h"
 #include "operations/survey.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // The progress of the slots that a plan moves from one primary to another.
 struct RouteProgress {
@@ -155,4 +155,4 @@ bool has_begun(const Survey& survey, const SlotMove& move, const resp::Value& mi
 // primary is promoted again. After a slot move, the slots that are still at their target move back.
 Result<Plan> plan_undo(const Survey& survey, const Plan& ended);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -6,7 +6,7 @@
 
 #include "client/url.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using resp::Value;
@@ -170,4 +170,4 @@ TEST(DashboardSlots, are_read_as_people_write_them) {
 }
 
 }  // namespace
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -4,7 +4,7 @@
 
 #include "operations/plan.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 constexpr Duration kPromotionTime = 20s;
@@ -123,4 +123,4 @@ Result<Plan> plan_promotion(const Survey& survey, const std::string& address) {
   return plan;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 struct ProxyView {
   // A draining proxy still serves, but it is not offered to clients.
@@ -19,4 +19,4 @@ struct ProxyView {
   std::string error = {};  // why it is down, or why it has no figures
 };
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

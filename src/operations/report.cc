@@ -1,6 +1,6 @@
 #include "operations/report.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 std::vector<Watched> Watch::all() const {
   std::vector<Watched> entries = {primary};
@@ -64,4 +64,4 @@ std::vector<Inquiry> server_inquiries(bool asks_about_cluster) {
   return inquiries;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

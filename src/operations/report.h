@@ -10,7 +10,7 @@
 #include "client/link.h"
 #include "operations/answers.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // What one Sentinel says about one group.
 struct Watch {
@@ -44,4 +44,4 @@ struct Report {
 std::vector<Inquiry> sentinel_inquiries(const std::set<std::string>& groups);
 std::vector<Inquiry> server_inquiries(bool asks_about_cluster);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

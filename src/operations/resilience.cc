@@ -5,7 +5,7 @@
 #include "base/number.h"
 #include "operations/rules.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 // A successor is a replica that may be promoted automatically. Neither Sentinels nor a cluster
@@ -353,4 +353,4 @@ Resilience judge_resilience(const Survey& survey, std::span<const ProxyView> vie
   return found;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -8,7 +8,7 @@
 
 #include "operations/judge.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 using Findings = std::vector<Finding>;
 
@@ -33,4 +33,4 @@ std::string log_of(const std::string& address, const Node& node);
 std::string remedy_for(const std::string& address, const Node& node, Bytes refusal);
 std::string sentence(Bytes text);  // ends the text with a period
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -5,7 +5,7 @@
 #include <numeric>
 #include <set>
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 constexpr double kLoadTolerance = 0.05;
@@ -137,4 +137,4 @@ std::vector<SlotRanges> balance_counts(const std::vector<SlotRanges>& owned, Slo
   return arrivals;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -13,7 +13,7 @@
 
 #include "operations/slot_ranges.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // Groups are identified by their index in the argument of balance_costs().
 struct Balance {
@@ -30,4 +30,4 @@ Balance balance_costs(const std::vector<SlotRanges>& owned, const std::vector<st
 // with the groups that have the most, and `spare` are the slots of groups that give up all theirs.
 std::vector<SlotRanges> balance_counts(const std::vector<SlotRanges>& owned, SlotRanges spare);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

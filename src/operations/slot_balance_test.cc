@@ -6,7 +6,7 @@
 #include <numeric>
 #include <random>
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using Loads = std::vector<std::int64_t>;
@@ -93,4 +93,4 @@ TEST(SlotBalance, never_makes_things_worse_and_reports_the_true_loads) {
 }
 
 }  // namespace
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -7,7 +7,7 @@
 #include "operations/plan.h"
 #include "operations/slot_balance.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 // The maximum number of steps of one move. With more steps a move could pause sooner but would take
@@ -219,4 +219,4 @@ Result<Plan> plan_undo(const Survey& survey, const Plan& ended) {
   return plan_moves(survey, wishes);
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

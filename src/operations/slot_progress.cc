@@ -7,7 +7,7 @@
 
 #include "operations/plan.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 using resp::Value;
@@ -179,4 +179,4 @@ Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
   return progress;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

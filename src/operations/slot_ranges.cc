@@ -6,7 +6,7 @@
 
 #include "base/number.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 Result<SlotRanges> read_slots(Bytes text) {
   constexpr int kLastSlot = 16383;
@@ -72,4 +72,4 @@ SlotRanges take_slots(SlotRanges& slots, int count) {
   return taken;
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

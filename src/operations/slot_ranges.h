@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "topology/slot_map.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 // A key at the target of a SlotCopy. The copy stops when the value of this key changes.
 inline constexpr Bytes kCopyKey = topology::SlotMap::kCopyKey;
@@ -28,4 +28,4 @@ int count_slots(const SlotRanges& slots);
 // Removes the first `count` slots from `slots` and returns them.
 SlotRanges take_slots(SlotRanges& slots, int count);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

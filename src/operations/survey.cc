@@ -6,7 +6,7 @@
 
 #include "client/url.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 constexpr int kSlots = 16384;
@@ -43,7 +43,7 @@ std::set<std::string> Node::missed_peers() const {
 
 std::string machine_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
 
-std::string name_of(const client::Origin& group) {
+std::string group_name_of(const client::Origin& group) {
   return group.sentinel_group.empty() ? group.servers[0].to_string() : group.sentinel_group;
 }
 
@@ -55,7 +55,7 @@ Survey::Survey(const client::Deployment& deployment)
 
 void Survey::add_given(const client::Origin& origin) {
   if (!origin.sentinel_group.empty()) kind_ = Kind::sentinels;
-  given_.insert(dashboard::name_of(origin));
+  given_.insert(group_name_of(origin));
   for (const Address& server : origin.servers) {
     Node& node = nodes_[address_text(server.host, std::to_string(server.port))];
     node.is_given = true;
@@ -63,7 +63,7 @@ void Survey::add_given(const client::Origin& origin) {
     if (node.is_sentinel)
       node.watches.insert(origin.sentinel_group);
     else if (kind_ != Kind::cluster && slot_count_ != 0)
-      node.label = dashboard::name_of(origin);
+      node.label = group_name_of(origin);
   }
 }
 
@@ -466,4 +466,4 @@ void Survey::classify_silent_nodes() {
   }
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

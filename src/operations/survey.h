@@ -22,7 +22,7 @@
 #include "operations/report.h"
 #include "topology/slot_map.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 struct Node {
   enum class State : std::uint8_t { waiting, up, unreachable, down };
@@ -167,6 +167,6 @@ class Survey {
 
 std::string machine_of(const std::string& address);
 // Returns the name of a group that the user has given as a URL.
-std::string name_of(const client::Origin& group);
+std::string group_name_of(const client::Origin& group);
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -6,7 +6,7 @@
 
 #include "operations/survey.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 constexpr int kChainMax = 8;  // replicas of replicas
@@ -153,4 +153,4 @@ void Survey::choose_primary(Group& group) const {
   }
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

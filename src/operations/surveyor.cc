@@ -5,7 +5,7 @@
 
 #include "resp/request_writer.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 namespace {
 
 // The first nodes of a cluster that answer supply its map. The next ones are asked only whom they
@@ -229,4 +229,4 @@ bool Surveyor::has_asked_all() const {
   return std::ranges::all_of(probes_, is_asked) && std::ranges::none_of(searches_, is_listening);
 }
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

@@ -13,7 +13,7 @@
 #include "client/line.h"
 #include "operations/survey.h"
 
-namespace banyan::dashboard {
+namespace banyan::operations {
 
 struct SurveyorOptions {
   // These are tried in turn on a node that refuses the login of the deployment.
@@ -60,4 +60,4 @@ class Surveyor {
   std::map<std::string, std::unique_ptr<Probe>> probes_;  // by address
 };
 
-}  // namespace banyan::dashboard
+}  // namespace banyan::operations

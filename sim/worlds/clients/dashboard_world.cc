@@ -231,7 +231,9 @@ class Scenario {
     const DashboardNode* const first = find(dashboards_[0]);
     return dashboards_[first != nullptr && first->store.leads() ? 0 : 1];
   }
-  std::string address_of(std::uint32_t group) const { return name_of(servers_.origins.at(group)); }
+  std::string address_of(std::uint32_t group) const {
+    return group_name_of(servers_.origins.at(group));
+  }
   SlotMap stored() const {
     return *topology::parse_slot_map(json::read(truth_.records.at("slot-map"))->text);
   }

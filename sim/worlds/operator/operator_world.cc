@@ -308,7 +308,7 @@ class OperatorWorld {
           replies->at(1).items.at(1).text != std::to_string(timeout_.value_or(0)) ||
           at(at(pod, "spec.containers").items[0], "image").text != image_)
         return stage_.fail(name + " is not as described");
-      const dashboard::Facts facts = dashboard::read_info(replies->at(2).text);
+      const operations::Facts facts = operations::read_info(replies->at(2).text);
       if (!facts.is_replica &&
           (std::ssize(facts.replicas) != copies_ - 1 ||
            std::ssize(deploy::words_in(facts.voters)) != (has_quorum_ ? copies_ : 0)))

@@ -80,7 +80,7 @@ void add_if_unused(const Call& call, const client::Origin& group, const std::str
   ask_facts(call, primary, [call, group, primary](const Facts& facts) {
     if (const Result<> unused = check_unused(call.context.board.survey(), primary, facts); !unused)
       return call.refuse(http::Status::conflict, unused.error().describe());
-    if (call.record("add group", {{"group", name_of(group)}}))
+    if (call.record("add group", {{"group", group_name_of(group)}}))
       call.context.maps->add_group(group, answerer_of(call));
   });
 }

@@ -1,6 +1,7 @@
 // The proxies of the deployment, for clients that look for one.
 #include "operations/answers.h"
 #include "programs/dashboard/api.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 namespace {

@@ -8,6 +8,7 @@
 #include "client/url.h"
 #include "operations/answers.h"
 #include "options/parse.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/store/store_place.h"
 
 namespace banyan::dashboard {

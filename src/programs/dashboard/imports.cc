@@ -7,6 +7,7 @@
 
 #include "json/reader.h"
 #include "operations/answers.h"
+#include "programs/dashboard/core/operations.h"
 #include "proxy_settings/nutcracker_file.h"
 #include "topology/placement.h"
 

@@ -60,7 +60,7 @@ Result<Monitoring> read_monitoring(Files& files, const CommandLine& config) {
       return fail(given.proxy_password_file + ": its first line must be the password");
   }
   if (monitoring.alerts.deployment.empty())
-    monitoring.alerts.deployment = name_of(config.servers.origins.at(0));
+    monitoring.alerts.deployment = group_name_of(config.servers.origins.at(0));
   return monitoring;
 }
 

@@ -3,6 +3,7 @@
 #include "http/json_post.h"
 #include "operations/answers.h"
 #include "programs/dashboard/api.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 namespace {

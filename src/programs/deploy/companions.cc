@@ -36,7 +36,7 @@ Companion compare(const Service& service, Bytes digest, Bytes rendered) {
 
 // A proxy passes the login on, so its answer also shows that it reaches the servers.
 Companion look_at_proxy(Wire& wire, const Service& service, Bytes rendered) {
-  const std::string address = dashboard::address_text(service.host, service.instance);
+  const std::string address = operations::address_text(service.host, service.instance);
   const Wire::Replies replies = std::move(wire.call({{address, {{"INFO", "server"}}}}).front());
   if (!replies || replies->front().is_error())
     return {service, State::absent,

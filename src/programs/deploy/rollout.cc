@@ -44,16 +44,17 @@ bool saves(const client::Words& words) {
 }
 
 std::vector<std::string> findings_of(const View& view, const std::vector<Companion>& companions) {
-  using State = dashboard::ProxyView::State;
-  std::vector<dashboard::ProxyView> proxies;
+  using State = operations::ProxyView::State;
+  std::vector<operations::ProxyView> proxies;
   for (const Companion& its : companions)
     if (its.service.kind == Service::Kind::proxy)
-      proxies.push_back({.address = dashboard::address_text(its.service.host, its.service.instance),
-                         .state = its.is_dead_proxy() ? State::down : State::up,
-                         .error = its.text});
+      proxies.push_back(
+          {.address = operations::address_text(its.service.host, its.service.instance),
+           .state = its.is_dead_proxy() ? State::down : State::up,
+           .error = its.text});
   std::vector<std::string> texts;
-  for (const dashboard::Finding& finding : dashboard::judge(survey_of(view), {proxies}).findings)
-    if (finding.level != dashboard::Level::fine) texts.push_back(dashboard::lines_of(finding));
+  for (const operations::Finding& finding : operations::judge(survey_of(view), {proxies}).findings)
+    if (finding.level != operations::Level::fine) texts.push_back(operations::lines_of(finding));
   return texts;
 }
 
@@ -319,7 +320,7 @@ class Rollout {
     for (const auto& [service, state, text] : companions)
       if (service.kind == Service::Kind::proxy && state != Companion::State::absent)
         say(fmt::format("  or to the proxy at {}",
-                        dashboard::address_text(service.host, service.instance)));
+                        operations::address_text(service.host, service.instance)));
     say(fmt::format("The password of the user default is in {}/default.", sources_.folder));
     if (!description.is_cluster)
       say("Clients must give the same login to the Sentinels, as with sentinel_kwargs in "

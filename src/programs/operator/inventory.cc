@@ -63,7 +63,7 @@ std::vector<deploy::Member> Inventory::members(const std::vector<Set>& sets, Byt
       member.trouble = trouble_of(*pod);
       member.is_outdated = at(*pod, "metadata.annotations", kDigestAnnotation).text != digest;
       if (const std::string& ip = at(*pod, "status.podIP").text; !ip.empty())
-        member.reach = dashboard::address_text(ip, std::to_string(member.port));
+        member.reach = operations::address_text(ip, std::to_string(member.port));
     }
   }
   return members;

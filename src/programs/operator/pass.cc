@@ -47,9 +47,9 @@ class Pass {
                             inventory_.members(sets_, passwords_.internal));
     report_.has_backups = description_.backup.has_value();
     report_.verdict =
-        dashboard::judge(deploy::survey_of(view_), {.has_backups = report_.has_backups});
+        operations::judge(deploy::survey_of(view_), {.has_backups = report_.has_backups});
     if (auto& findings = report_.verdict->findings; awaits_restore())
-      findings.insert(findings.begin(), {dashboard::Level::bad, "not_restored", "",
+      findings.insert(findings.begin(), {operations::Level::bad, "not_restored", "",
                                          "The backup has not been restored yet."});
     if (description_.is_paused) return Step{Step::Kind::blocked, "The resource is paused."};
     TRY_DO(label_roles());

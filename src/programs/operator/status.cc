@@ -22,20 +22,20 @@ Bytes reason_of(StepKind kind) {
   return kind == StepKind::done ? "AsDescribed" : kind == StepKind::blocked ? "Blocked" : "Working";
 }
 
-Bytes status_of(const dashboard::Finding* fault) {
-  return fault == nullptr                            ? "True"
-         : fault->level == dashboard::Level::unknown ? "Unknown"
-                                                     : "False";
+Bytes status_of(const operations::Finding* fault) {
+  return fault == nullptr                             ? "True"
+         : fault->level == operations::Level::unknown ? "Unknown"
+                                                      : "False";
 }
 
 // The condition holds unless there is, or may be, an outage, or a finding has one of these codes.
 // Writes that are refused do not keep the backups from running.
 Condition condition_of(const Report& report, Bytes type, std::initializer_list<Bytes> codes) {
   if (!report.verdict || report.verdict->is_searching) return {type, "Unknown", "NotObserved", ""};
-  const dashboard::Finding* fault = report.verdict->find(codes);
-  for (const dashboard::Finding& each : report.verdict->findings)
+  const operations::Finding* fault = report.verdict->find(codes);
+  for (const operations::Finding& each : report.verdict->findings)
     if (fault == nullptr &&
-        (each.level == dashboard::Level::bad || each.code == "primary_unseen") &&
+        (each.level == operations::Level::bad || each.code == "primary_unseen") &&
         (type != "BackedUp" || each.code != "writes_refused"))
       fault = &each;
   return {type, status_of(fault), "Observed", fault == nullptr ? "" : fault->sentences()};
@@ -45,9 +45,9 @@ Condition health_condition_of(const Report& report) {
   constexpr std::size_t kShown = 20;  // Kubernetes limits the length of a message
   if (!report.verdict) return {"Healthy", "Unknown", "NotObserved", ""};
   std::vector<std::string> texts;
-  for (const dashboard::Finding& each : report.verdict->findings)
-    if (each.level != dashboard::Level::fine && texts.size() < kShown)
-      texts.push_back(dashboard::lines_of(each));
+  for (const operations::Finding& each : report.verdict->findings)
+    if (each.level != operations::Level::fine && texts.size() < kShown)
+      texts.push_back(operations::lines_of(each));
   return {"Healthy", status_of(texts.empty() ? nullptr : &report.verdict->findings.front()),
           "Observed", fmt::format("{}", fmt::join(texts, "\n"))};
 }

@@ -15,7 +15,7 @@ namespace banyan::kubernetes {
 struct Report {
   deploy::Step::Kind kind = deploy::Step::Kind::wait;
   std::string text = {};
-  std::optional<dashboard::Verdict> verdict = {};  // none: the members were not asked
+  std::optional<operations::Verdict> verdict = {};  // none: the members were not asked
   bool has_backups = false;
   bool has_started = false;  // its first data have come, or have begun to come from another Redis
 };

@@ -24,8 +24,8 @@ constexpr std::size_t kFilesMax = 1000;
 // Their files hold options, not server settings.
 constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};
 
-using dashboard::Finding;
-using dashboard::Level;
+using operations::Finding;
+using operations::Level;
 
 class Examination {
  public:
@@ -140,11 +140,11 @@ void Examination::examine_server(const Target& target, RemoteServer& server, Nod
 
 // A Sentinel may watch other groups as well, so each one that the user names is surveyed anew.
 void Examination::examine_deployment(const Target& target, const Fields& info) {
-  const dashboard::Survey survey = survey_around(loop_, target.access, info);
+  const operations::Survey survey = survey_around(loop_, target.access, info);
   for (const auto& [address, node] : survey.nodes())
     if (node.is_up() && !node.is_sentinel) surveyed_.insert(node.facts.run_id);
-  for (const Finding& finding : dashboard::judge(survey).findings)
-    report(finding.level, finding.text, "  " + dashboard::lines_of(finding) + "\n");
+  for (const Finding& finding : operations::judge(survey).findings)
+    report(finding.level, finding.text, "  " + operations::lines_of(finding) + "\n");
 }
 
 // Joins the two words HOST PORT into HOST:PORT.

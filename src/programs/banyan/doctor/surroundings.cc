@@ -8,14 +8,14 @@
 
 namespace banyan::doctor {
 
-dashboard::Survey survey_around(Loop& loop, const Access& access, const Fields& info) {
+operations::Survey survey_around(Loop& loop, const Access& access, const Fields& info) {
   constexpr Duration kPass = 20ms, kTimeMax = 30s;
   // The survey knows nodes by host and port, also one that is reached by its socket.
   Address given = access.address;
   if (!given.path.empty())
     given = {"127.0.0.1", static_cast<std::uint16_t>(number(info, "tcp_port")), ""};
   client::Deployment deployment{.origins = {{.servers = {given}}}};
-  dashboard::SurveyorOptions options{.doors = {{given.to_string(), access.address}}};
+  operations::SurveyorOptions options{.doors = {{given.to_string(), access.address}}};
   client::Login login;
   login.tool_name = "banyan-doctor";
   login.user = access.user;
@@ -25,8 +25,8 @@ dashboard::Survey survey_around(Loop& loop, const Access& access, const Fields& 
   for (const std::string& password : {password_from_environment(), std::string()})
     if (std::exchange(login.password, password) != password) options.other_logins.push_back(login);
 
-  dashboard::Survey survey(deployment);
-  auto surveyor = std::make_unique<dashboard::Surveyor>(loop, deployment, survey, options);
+  operations::Survey survey(deployment);
+  auto surveyor = std::make_unique<operations::Surveyor>(loop, deployment, survey, options);
   const auto is_complete = [&] {
     survey.conclude(loop.unix_ms());
     surveyor->follow_survey();

@@ -12,6 +12,6 @@ namespace banyan::doctor {
 
 // `info` is the INFO of the node that `access` leads to. The other nodes are tried with the same
 // login, then with $REDISCLI_AUTH, and then without a password.
-dashboard::Survey survey_around(Loop& loop, const Access& access, const Fields& info);
+operations::Survey survey_around(Loop& loop, const Access& access, const Fields& info);
 
 }  // namespace banyan::doctor

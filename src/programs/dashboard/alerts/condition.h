@@ -11,6 +11,7 @@
 #include <string>
 
 #include "operations/judge.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard::alerts {
 

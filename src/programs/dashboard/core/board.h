@@ -16,6 +16,7 @@
 #include "programs/dashboard/core/activity.h"
 #include "programs/dashboard/core/history.h"
 #include "programs/dashboard/core/latencies.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

@@ -15,6 +15,7 @@
 
 #include "operations/survey.h"
 #include "programs/dashboard/core/latencies.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/core/rounded.h"
 
 namespace banyan::dashboard {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "operations/plan.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

@@ -269,7 +269,7 @@ Result<> Jobs::cancel(std::uint64_t number, OnKept on_kept) {
 
 Result<Plan> Jobs::plan_undo(std::uint64_t number) {
   TRY(const Job* job, find(number, "undo"));
-  return dashboard::plan_undo(survey_, job->plan);
+  return operations::plan_undo(survey_, job->plan);
 }
 
 Result<> Jobs::check_idle() const {

@@ -16,6 +16,7 @@
 #include <string>
 
 #include "operations/plan.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/core/program_output.h"
 
 namespace banyan::dashboard {

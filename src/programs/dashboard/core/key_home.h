@@ -13,6 +13,7 @@
 
 #include "operations/caller.h"
 #include "operations/survey.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

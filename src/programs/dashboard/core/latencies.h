@@ -16,6 +16,7 @@
 #include <string>
 
 #include "operations/survey.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

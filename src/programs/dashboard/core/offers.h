@@ -8,6 +8,7 @@
 #include <deque>
 
 #include "operations/plan.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

@@ -6,6 +6,7 @@
 
 #include "operations/surveyor.h"
 #include "programs/dashboard/core/board.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

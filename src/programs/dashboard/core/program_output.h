@@ -11,6 +11,7 @@
 
 #include "base/host_services.h"
 #include "operations/plan.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

@@ -6,6 +6,7 @@
 #include "client/url.h"
 #include "operations/imagined_for_test.h"
 #include "programs/dashboard/core/board.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "operations/caller.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard::slots {
 

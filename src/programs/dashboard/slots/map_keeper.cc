@@ -79,7 +79,7 @@ MapKeeper::MapKeeper(Loop& loop, Store& store, Survey& survey, Caller& caller,
                      const client::Deployment& groups)
     : loop_(loop), store_(store), survey_(survey), caller_(caller), slots_(groups.slots) {
   for (const client::Origin& origin : groups.origins)
-    given_.push_back({.name = name_of(origin), .url = url_of(origin)});
+    given_.push_back({.name = group_name_of(origin), .url = url_of(origin)});
   tick();
 }
 
@@ -235,7 +235,7 @@ void MapKeeper::list_servers() {
 }
 
 void MapKeeper::add_group(const client::Origin& group, OnPublished on_published) {
-  const SlotMap::Group added{.name = name_of(group), .url = url_of(group)};
+  const SlotMap::Group added{.name = group_name_of(group), .url = url_of(group)};
   if (map_.version == 0) return on_published(fail("no slots are assigned yet"));
   if (added.name.find_first_of(" \t\r\n") != std::string::npos ||
       added.url.find_first_of(" \t\r\n") != std::string::npos)

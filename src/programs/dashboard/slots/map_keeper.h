@@ -22,6 +22,7 @@
 
 #include "operations/caller.h"
 #include "operations/survey.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/store/store.h"
 #include "topology/slot_map.h"
 

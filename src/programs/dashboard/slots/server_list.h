@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "operations/survey.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard::slots {
 

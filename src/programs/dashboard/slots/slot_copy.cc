@@ -5,6 +5,7 @@
 
 #include "changes/redis_output.h"
 #include "operations/slot_ranges.h"
+#include "programs/dashboard/core/operations.h"
 #include "resp/info_text.h"
 #include "topology/slot_map.h"
 

@@ -15,6 +15,7 @@
 
 #include "base/env.h"
 #include "operations/slot_ranges.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/slots/map_keeper.h"
 #include "programs/dashboard/slots/slot_copy.h"
 #include "programs/dashboard/slots/slot_transfer.h"

@@ -15,6 +15,7 @@
 
 #include "operations/caller.h"
 #include "operations/proxy_view.h"
+#include "programs/dashboard/core/operations.h"
 #include "programs/dashboard/store/store.h"
 
 namespace banyan::dashboard {

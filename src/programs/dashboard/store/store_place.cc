@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "operations/answers.h"
+#include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
 namespace {
