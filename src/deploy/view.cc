@@ -76,7 +76,7 @@ Result<> read_replies(Seen& seen, const Description& description, Wire::Replies 
     if (replies[i].is_error() && !text.starts_with("ERR No such master") &&
         !text.starts_with("NOQUORUM"))
       return fail(replies[i].text);
-    seen.take(questions[i], replies[i]);
+    seen.take(i == 1 ? client::Words{"CONFIG"} : questions[i], replies[i]);  // also of a Sentinel
   }
   for (const auto& [name, line] : seen.users) seen.hashes.merge(read_hashes(line));
   if (description.is_cluster) read_cluster(seen, replies);

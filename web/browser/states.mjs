@@ -60,7 +60,7 @@ await browse(async (open, shot) => {
   assert.equal(byName.size, 8, [...byName.keys()].join("; "));
   await shapes.close();
 
-  const half = makeDeployment(6, "This dashboard can reach only 9 of 18 nodes.", (i) =>
+  const half = makeDeployment(6, "Only 9 of 18 nodes can be reached from here.", (i) =>
     i % 2 ? { state: "unreachable", error: "timed out" } : {},
   );
   const cut = await open("light", 1280, 720, "/nodes", half);

@@ -9,7 +9,7 @@ function makeCluster() {
   const remedy = "redis-cli -h 10.0.2.0 CONFIG SET cluster-replica-no-failover no";
   state.whole.problems = [
     { level: "warn", text: "10.0.2.0:6379 is never promoted.", evidence: "nofailover", remedy },
-    { level: "unknown", text: "The backups cannot be seen.", evidence: "", remedy: "" },
+    { level: "warn", unknown: true, text: "A node cannot be seen.", evidence: "", remedy: "" },
   ].map((problem) => ({ ...problem, since: now }));
   const slots = [[1, 7], [9000, 3]];
   state.replies["/api/slots"] = () => ({ metrics: ["key-count"], slots, errors: [] });

@@ -17,9 +17,9 @@ const CARDS_BESIDE_EVENTS_MAX = 4; // a wider topology needs the whole row
 function Problems({ store }: { store: Store }) {
   const list = (problems: Problem[]) =>
     problems.map((problem) => (
-      <li key={problem.text} class={problem.level}>
+      <li key={problem.text} class={problem.unknown ? "unknown" : problem.level}>
         <div>
-          {problem.level === "unknown" && <span class="tag">unknown</span>}
+          {problem.unknown && <span class="tag">unknown</span>}
           <Linked words={problem.text} store={store} />
           {(problem.evidence || problem.remedy) && (
             <dl>

@@ -54,7 +54,8 @@ export interface Group {
 }
 
 export interface Problem {
-  level: "warn" | "bad" | "unknown";
+  level: "fine" | "warn" | "bad";
+  unknown?: boolean;
   text: string;
   since: number;
   evidence?: string;
