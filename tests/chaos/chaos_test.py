@@ -68,6 +68,7 @@ def test_three_sites_keep_their_promises(nodes: Nodes):
 def test_a_machine_of_which_the_dashboard_says_so_may_fail(nodes: Nodes):
     holds(nodes, 1, "sentinel one-site aof-always direct no-relay acl-users try-verdict",
           "banyan-dashboard")
+    assert "KILL" in (nodes.folder / "trial/timeline.txt").read_text()
 
 
 def broken_programs(nodes: Nodes, settings: str):
@@ -95,6 +96,14 @@ def test_a_group_that_never_fails_over_is_found_out(nodes: Nodes):
                 ((Event(("kill", "a-primary", "as-it-was"), is_lasting=True),),))
     findings = carry_out(nodes, plan, broken_programs(nodes, "--replica-priority 0"))
     assert "recovery/no-failover" in [each.kind for each in findings], findings
+
+
+def test_a_verdict_that_does_not_hold_is_found_out(nodes: Nodes):
+    """No node reports that the command for a promotion is missing. With this seed, the mistake is
+    harmless and the primary is killed."""
+    plan = Plan(("sentinel", "aof-always", *PLAIN), ((Event(("try-verdict",), seed=15),),))
+    findings = carry_out(nodes, plan, broken_programs(nodes, "--rename-command SLAVEOF hidden"))
+    assert "honesty/verdict" in [each.kind for each in findings], findings
 
 
 def test_a_failure_leaves_what_is_needed_to_repeat_it(nodes: Nodes):
