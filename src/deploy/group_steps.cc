@@ -107,6 +107,10 @@ NextStep wait_for_sentinel(const View& view, const Seen& sentinel, const Seen& p
     if (!member.is_wanted || &member == &sentinel) continue;
     const Bytes flags = member.is_sentinel ? "sentinel" : &member == &primary ? "master" : "slave";
     const std::optional<Watched> entry = entry_for(sentinel, member);
+    if (const auto* const error = sentinel.facts.link_error(member.address());
+        error != nullptr && entry && entry->flags != flags)
+      return make_step(Step::Kind::wait, "Waiting for {} to reach {}: {}", sentinel.name,
+                       member.name, error->text);
     if (!entry || entry->flags != flags ||
         (!member.is_sentinel && entry->run_id != member.facts.run_id) ||
         (flags == "slave" && !entry->is_linked))

@@ -16,8 +16,9 @@ std::vector<client::Words> questions_for(const Description& description, const M
   std::vector<client::Words> questions = {{"INFO"},
                                           settings_question(description, member.is_sentinel)};
   for (const operations::Inquiry& inquiry :
-       member.is_sentinel ? operations::sentinel_inquiries({description.group_name})
-                          : operations::server_inquiries(description.is_cluster))
+       member.is_sentinel
+           ? operations::sentinel_inquiries({description.group_name})
+           : operations::server_inquiries(description.is_cluster, !description.is_cluster))
     for (const client::Words& words : inquiry.questions)
       if (words[0] == "CONFIG")
         questions[1].insert(questions[1].end(), words.begin() + 2, words.end());
@@ -132,12 +133,15 @@ View observe(Wire& wire, const Description& description, const HashesByUser& has
   return {description, hashes, ask_members(wire, description, members)};
 }
 
-void find_leavers(Wire& wire, View& view) {
+void find_leavers(Wire& wire, View& view, int last_sentinel_port) {
   std::set<std::string> asked;
   for (const Seen& seen : view.members) asked.insert(seen.address());
   // A leaver may name further ones, as a primary names its replicas.
   for (std::size_t read = 0; read < view.members.size();) {
     std::map<std::string, bool> named;
+    if (last_sentinel_port != 0 && last_sentinel_port != view.description.sentinel_port)
+      for (const Machine& machine : view.description.machines)
+        named[operations::address_text(machine.host, std::to_string(last_sentinel_port))] = true;
     for (; read < view.members.size(); ++read) add_named(view, view.members[read], named);
     std::vector<Member> candidates;
     for (const auto& [address, is_sentinel] : named)

@@ -56,7 +56,9 @@ struct View {
 View observe(Wire& wire, const Description& description, const HashesByUser& hashes,
              const std::vector<Member>& members);
 // Adds the leavers that the members name. On plain machines nothing else knows of them.
-void find_leavers(Wire& wire, View& view);
+// New Sentinels do not name those that they replace, so the last port of the Sentinels is tried
+// too.
+void find_leavers(Wire& wire, View& view, int last_sentinel_port = 0);
 
 using operations::words_in;
 

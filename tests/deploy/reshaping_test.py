@@ -117,7 +117,10 @@ def test_a_group_takes_writes_while_its_sentinels_move(nodes: Nodes):
         shop.roll_out()
         with shop.writer() as writer:
             wait_until(lambda: writer.acknowledged, "a first write")
-            said = shop.roll_out(sentinelPort=shop.port + 4)
+            shop.edit(sentinelPort=shop.port + 4).install()
+            plan = shop.run("apply", code=1)
+            assert plan.count("Remove the Sentinel") == 3 and "needs --yes" in plan, plan
+            said = shop.apply()
         assert writer.errors == [] and writer.lost() == [] and "to take writes" not in said
         assert "At a restart: Give banyan-proxy" in said
         with shop.connect(HOSTS[0], shop.port + 4) as sentinel:

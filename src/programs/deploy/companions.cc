@@ -100,17 +100,19 @@ Companion look_at_backup(Wire& wire, const View& view, const Service& service, B
 }  // namespace
 
 // Only render is told the folder of --local, but each server shows it in the paths of its files.
-Layout layout_of(const View& view, const std::string& host, bool is_local) {
+Layout layout_of(const View& view, const std::string& host) {
   const Seen* const server =
       first_where(view, [](const Seen& its) { return its.is_up() && !its.is_sentinel; });
-  if (!is_local || server == nullptr) return {};
+  if (server == nullptr) return {};
   const Bytes path = value_in(server->settings, "aclfile");
-  return {fmt::format("{}/{}", path.substr(0, path.rfind("/" + server->host + "/etc/")), host)};
+  const std::size_t folder = path.rfind("/" + server->host + "/etc/");
+  if (folder == Bytes::npos) return {};
+  return {fmt::format("{}/{}", path.substr(0, folder), host)};
 }
 
-Companion look_at_companion(Wire& wire, const View& view, const Service& service, bool is_local) {
-  const std::string rendered = rendered_digest(
-      layout_of(view, service.host, is_local).options_of(view.description, service));
+Companion look_at_companion(Wire& wire, const View& view, const Service& service) {
+  const std::string rendered =
+      rendered_digest(layout_of(view, service.host).options_of(view.description, service));
   return service.kind == Service::Kind::proxy ? look_at_proxy(wire, service, rendered)
                                               : look_at_backup(wire, view, service, rendered);
 }

@@ -27,7 +27,7 @@ struct Companion {
   }
 };
 
-Layout layout_of(const View& view, const std::string& host, bool is_local);
-Companion look_at_companion(Wire& wire, const View& view, const Service& service, bool is_local);
+Layout layout_of(const View& view, const std::string& host);
+Companion look_at_companion(Wire& wire, const View& view, const Service& service);
 
 }  // namespace banyan::deploy

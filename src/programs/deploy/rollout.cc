@@ -87,6 +87,7 @@ class Rollout {
     }
     if (outlook.removes && !told_.is_confirmed)
       TRY_DO(ask_for_consent("removes servers", "yes", "--yes"));
+    may_remove_ = outlook.removes || told_.is_confirmed;
     TRY_DO(take_steps());
     TRY_DO(write_record(files_, sources_));
     TRY_DO(report_evictions());
@@ -106,11 +107,11 @@ class Rollout {
   View look() {
     const Description& description = sources_.description;
     View view = observe(wire_, description, sources_.hashes, place_members(description));
-    find_leavers(wire_, view);
+    find_leavers(wire_, view, sources_.recorded_sentinel_port());
     view.description.allows_eviction = allows_eviction_;
     for (Seen& member : view.members) {
       member.is_outdated = member.is_up() && outdated_.contains(member.facts.run_id);
-      member.paths = layout_of(view, member.host, told_.is_local).paths_of(description, member);
+      member.paths = layout_of(view, member.host).paths_of(description, member);
     }
     evictions_.update(view);
     return view;
@@ -144,7 +145,7 @@ class Rollout {
   std::vector<Companion> look_at_companions(const View& view) {
     std::vector<Companion> companions;
     for (const Service& service : other_services(sources_.description))
-      companions.push_back(look_at_companion(wire_, view, service, told_.is_local));
+      companions.push_back(look_at_companion(wire_, view, service));
     return companions;
   }
 
@@ -205,6 +206,10 @@ class Rollout {
       TRY_DO(check_evictions());
       const Step step = decide(wire_, view);
       if (step.kind == Step::Kind::done) return {};
+      if (step.kind == Step::Kind::remove && !may_remove_)
+        return fail(fmt::format(
+            "{} was found only now, and is not in the description. Run apply again to remove it",
+            step.member->name));
       const bool is_new = said.insert(step.text).second && step.kind != Step::Kind::blocked;
       if (is_new) say(step.text);
       // A restart command that has failed is not run again, since it may do more than restart.
@@ -279,7 +284,7 @@ class Rollout {
       TRY_DO(restart(service));
       if (told_.with.empty() || service.kind != Service::Kind::proxy) continue;
       for (const Instant end = os::monotonic_now() + timeout();; wire_.pause(kPass)) {
-        const Companion proxy = look_at_companion(wire_, look(), service, told_.is_local);
+        const Companion proxy = look_at_companion(wire_, look(), service);
         if (proxy.state != Companion::State::absent) break;
         if (os::monotonic_now() >= end) return fail("after its restart, " + proxy.text);
       }
@@ -332,6 +337,7 @@ class Rollout {
   const CommandLine& told_;
   Wire wire_;
   bool allows_eviction_ = told_.allows_eviction;
+  bool may_remove_ = false;  // the user has agreed to a plan that removes members
   Evictions evictions_;
   std::set<std::string> outdated_;  // the run ids of the processes that are to be restarted
 };

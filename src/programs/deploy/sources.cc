@@ -162,11 +162,20 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
   return sources;
 }
 
+int Sources::recorded_sentinel_port() const {
+  for (Bytes lines = record; !lines.empty();)
+    if (Bytes line = take_until(lines, '\n'); take_until(line, ' ') == "sentinelPort:")
+      return static_cast<std::uint16_t>(parse_int(line).value_or(0));
+  return 0;
+}
+
 Result<> write_record(Files& files, const Sources& sources) {
   std::string record;
   for (const std::string& line : fixed_keys_of(sources.description)) record += line;
   for (const User& user : sources.description.users) record += fmt::format("user: {}\n", user.name);
   record += placement_lines_of(sources.description);
+  if (!sources.description.is_cluster)
+    record += fmt::format("sentinelPort: {}\n", sources.description.sentinel_port);
   if (record == sources.record) return {};
   return write_whole_file(files, sources.record_path(), record);
 }

@@ -24,6 +24,7 @@ struct Sources {
   HashesByUser hashes = {};
   std::string record = {};  // empty if the deployment has not been set up
 
+  int recorded_sentinel_port() const;  // 0 if the record has none
   std::string record_path() const { return folder + "/_applied"; }
 };
 
