@@ -66,6 +66,7 @@ void take_failure_field(Facts& facts, Bytes name, Bytes value) {
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "refused_replica0") facts.refused_replica = value;
+  facts.has_wrong_login |= name == "acl_accepts_masterauth" && value == "0";
   facts.is_tilted |= name == "sentinel_tilt" && value == "1";
   facts.lacks_site_data |= name == "active_lost_data" && value == "1";
   if (value == "err") {

@@ -1,5 +1,7 @@
 // Finds the outages and the nodes that are silent, applies the other rules, and writes the
 // headline.
+#include "operations/judge.h"
+
 #include <algorithm>
 
 #include "operations/rules.h"
@@ -255,13 +257,6 @@ const Finding* Verdict::find(std::initializer_list<Bytes> codes) const {
 
 Verdict judge(const Survey& survey, const Companions& companions) {
   return Judge(survey, companions).run();
-}
-
-std::string lines_of(const Finding& finding) {
-  constexpr Bytes kMarks[] = {"Note: ", "Unknown: ", "", ""};
-  return fmt::format("{}{} [{}]{}{}", kMarks[static_cast<std::size_t>(finding.level)],
-                     finding.sentences(), finding.code, finding.remedy.empty() ? "" : "\n      ",
-                     finding.remedy);
 }
 
 }  // namespace banyan::operations

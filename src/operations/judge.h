@@ -13,25 +13,11 @@
 
 #include <span>
 
+#include "operations/finding.h"
 #include "operations/proxy_view.h"
 #include "operations/survey.h"
 
 namespace banyan::operations {
-
-// `fine` marks a remark on a choice that the operator may have made on purpose, and `bad` an
-// outage.
-enum class Level : std::uint8_t { fine, unknown, warn, bad };
-
-struct Finding {
-  Level level;
-  Bytes code;
-  std::string subject;  // a node, a machine, a zone, a site or a group; empty: the whole deployment
-  std::string text;     // a sentence
-  std::string evidence = {};  // sentences
-  std::string remedy = {};    // a line to type, or a sentence
-
-  std::string sentences() const { return evidence.empty() ? text : text + " " + evidence; }
-};
 
 struct Verdict {
   Level level = Level::fine;  // never `unknown`
@@ -49,11 +35,5 @@ struct Companions {
 };
 
 Verdict judge(const Survey& survey, const Companions& companions = {});
-
-// Returns why the settings of this node keep it from being promoted, or an empty text.
-Bytes why_never_promoted(const Node& node);
-
-// The finding as text: one line, and an indented one with the remedy. It has no final line end.
-std::string lines_of(const Finding& finding);
 
 }  // namespace banyan::operations

@@ -259,6 +259,44 @@ TEST_F(JudgeOfGroup, a_replica_needs_the_users_of_its_primary) {
   }
 }
 
+TEST_F(JudgeOfGroup, replicas_may_call_the_primary_by_another_name_than_the_sentinels) {
+  for (int second = 0; second < 3; ++second) {
+    all.watch(sentinels, server_on(1), {server_on(2)});
+    all.replica(server_on(2), "db1:6379");
+    all.primary(server_on(1), {server_on(2)});
+    all.info("db1:6379", "role:master\nrun_id:10.0.0.1:6379\n");
+    EXPECT_EQ(all.headline(), kAnyMachine);
+    EXPECT_EQ(all.codes(), "");
+    EXPECT_FALSE(all.survey().nodes().contains("db1:6379"));
+  }
+}
+
+TEST_F(JudgeOfGroup, a_replica_must_be_able_to_serve_once_it_is_promoted) {
+  const auto with = [this](const std::string& fields, const Report& report) {
+    all.set_fields(server_on(2), fields);
+    headline();
+    all.survey().on_report(server_on(2), report, 0);
+    return all.headline();
+  };
+  const Report cache = {.settings = {{"maxmemory-policy", "allkeys-lru"}}};
+  EXPECT_EQ(with("used_memory:105\nmaxmemory:100\n", {}), kNotTheFirst);
+  EXPECT_EQ(with("used_memory:105\nmaxmemory:100\n", cache), kAnyMachine);
+  EXPECT_EQ(with("used_memory:300\nmaxmemory:100\n", cache), kNotTheFirst);
+  EXPECT_EQ(with("", {.lacking_commands = {"slaveof"}}), kNotTheFirst);
+  const Report leased = {.settings = {{"primary-lease", "1000"}}};
+  EXPECT_EQ(with("", leased), kAnyMachine);
+  all.set_fields("10.0.0.3:26379", "redis_version:8.8.0\n");
+  EXPECT_EQ(with("", leased), kNotTheFirst);
+}
+
+TEST_F(JudgeOfGroup, a_replica_with_an_outdated_login_would_not_follow_a_new_primary) {
+  replicas = 2;
+  all.set_fields(server_on(2), "min_slaves_good_slaves:0\n");
+  all.set_fields(server_on(3), "acl_accepts_masterauth:0\n");
+  EXPECT_TRUE(headline().starts_with("Serving, but 10.0.0.1"));
+  EXPECT_EQ(all.codes(), "critical_machine login_refused");
+}
+
 TEST_F(JudgeOfGroup, the_platform_may_put_several_addresses_on_one_machine) {
   EXPECT_EQ(headline(), kAnyMachine);
   for (const char* address : {"10.0.0.1:6379", "10.0.0.2:6379"})

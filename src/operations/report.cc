@@ -20,6 +20,10 @@ void Report::take(const client::Words& question, const resp::Value& reply) {
     for (const resp::Value& line : reply.items)
       if (Bytes rest = line.text; take_until(rest, ' ') == "user")
         users.emplace(take_until(rest, ' '), line.text);
+  } else if (command == "COMMAND") {
+    lacking_commands.clear();
+    for (std::size_t i = 0; i < reply.items.size() && i + 2 < question.size(); ++i)
+      if (reply.items[i].items.empty()) lacking_commands.push_back(question[i + 2]);
   } else if (command == "SENTINEL" && question[1] == "CKQUORUM") {
     if (const auto watch = watches.find(question[2]); watch != watches.end())
       watch->second.quorum_error = reply.text.starts_with("NOQUORUM") ? reply.text : "";
@@ -52,14 +56,18 @@ std::vector<Inquiry> sentinel_inquiries(const std::set<std::string>& groups) {
   return inquiries;
 }
 
-std::vector<Inquiry> server_inquiries(bool asks_about_cluster) {
+std::vector<Inquiry> server_inquiries(bool asks_about_cluster, bool has_sentinels) {
   constexpr Duration kInterval = 5s;
   std::vector<Inquiry> inquiries = {
       {},
-      {{{"CONFIG", "GET", "min-replicas-to-write", "repl-voters", "appendonly", "appendfsync",
-         "maxmemory-policy", "dir", "logfile"}},
+      {{{"CONFIG", "GET", "min-replicas-to-write", "primary-lease", "repl-voters", "appendonly",
+         "appendfsync", "maxmemory-policy", "dir", "logfile"}},
        kInterval},
-      {{{"ACL", "LIST"}}, kInterval}};
+      {{{"ACL", "LIST"}}, kInterval},
+      {{}, 60s}};
+  if (has_sentinels)
+    inquiries.back().questions.push_back(
+        {"COMMAND", "INFO", "slaveof", "multi", "exec", "config", "client"});
   if (asks_about_cluster) inquiries[0].questions.push_back({"CLUSTER", "NODES"});
   return inquiries;
 }

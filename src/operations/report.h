@@ -33,6 +33,7 @@ struct Report {
   std::map<std::string, Watch, std::less<>> watches = {};  // by group
   std::map<std::string, std::string, std::less<>> settings = {};
   std::map<std::string, std::string, std::less<>> users = {};  // the lines of ACL LIST, by name
+  std::vector<std::string> lacking_commands = {};  // of those that Sentinels need for a failover
 
   // Replaces the part that the question is about. It ignores other questions.
   void take(const client::Words& question, const resp::Value& reply);
@@ -42,6 +43,6 @@ struct Report {
 // The first inquiry asks about the other nodes, and the survey cannot do without it. A node may
 // refuse the others.
 std::vector<Inquiry> sentinel_inquiries(const std::set<std::string>& groups);
-std::vector<Inquiry> server_inquiries(bool asks_about_cluster);
+std::vector<Inquiry> server_inquiries(bool asks_about_cluster, bool has_sentinels);
 
 }  // namespace banyan::operations

@@ -53,6 +53,19 @@ std::int64_t replicas_needed(const Node& node) {
                                 1);
 }
 
+// A replica ignores its maxmemory until it is promoted. Full caches with limits that differ a
+// little lose no more than they evict anyway.
+bool is_too_small(const Node& replica, const Node& primary) {
+  const std::int64_t limit = replica.facts.memory_max, before = primary.facts.memory_max;
+  const bool evicts = replica.report.setting("maxmemory-policy").starts_with("allkeys");
+  return limit > 0 && (before == 0 || before > limit) &&
+         replica.facts.memory > limit + (evicts ? limit / 10 : 0);
+}
+
+bool needs_lease(const Node& node) {
+  return node.facts.needs_lease || parse_int(node.report.setting("primary-lease")).value_or(0) > 0;
+}
+
 struct Consequence {
   std::string what;  // completes "If it failed, ..."
   Bytes remedy;
@@ -142,6 +155,9 @@ class Loss {
       if (!is_left(address) || (!is_primary && !node(address).is_following()) ||
           !are_linked(address, leader))
         continue;
+      if (leader != group.primary && facts.has_wrong_login &&
+          (address != leader || !voters.empty()))
+        continue;
       replicas += address != leader;
       votes += std::ranges::count(voters, facts.voter) > 0 && (is_primary || facts.is_complete);
     }
@@ -154,6 +170,9 @@ class Loss {
     if (leader != group.primary && !users_lacking(node(leader), node(group.primary)).empty())
       return Consequence{leader + " could take over without the users of " + group.primary,
                          "Give all servers the same users."};
+    if (leader != group.primary && is_too_small(node(leader), node(group.primary)))
+      return Consequence{leader + " could take over, and would then evict keys or refuse writes",
+                         "Give all servers the same maxmemory."};
     return std::nullopt;
   }
 
@@ -187,7 +206,8 @@ class Loss {
       const bool reaches =
           watch->primary.address == group.primary && can_use(address, *watch, leader);
       all = std::max(all, watch->sentinels.size() + 1);
-      reaching += reaches;
+      const std::string& version = node(address).facts.version;  // only Banyan grants leases
+      reaching += reaches && (version.empty() || version.starts_with("Banyan"));
       if (leader == group.primary || !is_electable(address, found->second)) continue;
       ++electable;
       // A Sentinel that wins the election and finds no replica delays the next one by minutes.
@@ -195,10 +215,16 @@ class Loss {
         return Consequence{fmt::format("Sentinel {} could not promote {}", address, leader),
                            kSpreadSentinels};
     }
+    if (const auto& lacking = node(leader).report.lacking_commands;
+        leader != group.primary && !lacking.empty())
+      return Consequence{
+          fmt::format("the Sentinels would need the command {}, which {} has renamed",
+                      lacking.front(), leader),
+          "Restrict commands with ACL users instead of rename-command."};
     if (leader != group.primary && electable == 0)
       return Consequence{"too few Sentinels would be left to replace " + group.primary,
                          kSpreadSentinels};
-    if (node(leader).facts.needs_lease && reaching * 2 <= all)
+    if (needs_lease(node(leader)) && reaching * 2 <= all)
       return Consequence{"too few Sentinels would be left to give a lease to " + leader,
                          kSpreadSentinels};
     return std::nullopt;
@@ -284,13 +310,6 @@ Level level_of_loss(const Survey& survey, const std::set<std::string>& lost) {
 
 }  // namespace
 
-Bytes why_never_promoted(const Node& node) {
-  if (node.facts.priority == 0) return "has replica-priority 0";
-  if (node.has_no_failover) return "has cluster-replica-no-failover set";
-  if (node.facts.is_in_quorum_mode && node.facts.voter.empty()) return "is not a voter";
-  return {};
-}
-
 void judge_successors(const Survey& survey, const Group& group, Findings& to) {
   const Node& primary = survey.nodes().at(group.primary);
   Finding none = {
@@ -300,9 +319,16 @@ void judge_successors(const Survey& survey, const Group& group, Findings& to) {
       fmt::format("{} has no replica that could take over.", group.primary),
       "",
       std::string(kAddReplica)};
+  const bool has_failover =
+      survey.kind() != Survey::Kind::servers || primary.facts.is_in_quorum_mode;
   bool has_successor = false;
   for (const std::string& address : group.nodes) {
     const Node& node = survey.nodes().at(address);
+    if (node.is_up() && node.facts.has_wrong_login && has_failover && group.nodes.size() > 1)
+      to.push_back({Level::warn, "login_refused", address,
+                    address + " could not log in to a new primary.",
+                    "Its own users refuse its masteruser and masterauth.",
+                    cli_of(address) + " CONFIG SET masterauth ..."});
     if (node.state == Node::State::unreachable) none.level = Level::unknown;
     if (const Bytes why = why_never_promoted(node); node.facts.is_replica && !why.empty())
       none.evidence = fmt::format("{} {}.", address, why);

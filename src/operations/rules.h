@@ -6,7 +6,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "operations/judge.h"
+#include <span>
+
+#include "operations/finding.h"
+#include "operations/proxy_view.h"
+#include "operations/survey.h"
 
 namespace banyan::operations {
 

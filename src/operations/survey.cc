@@ -170,6 +170,7 @@ void Survey::on_info(const std::string& address, Facts facts, UnixMs now) {
   if (found == nodes_.end()) return;
   Node& node = found->second;
   node.facts = std::move(facts);
+  use_known_addresses(node.facts);
   node.heard = now;
   node.error.clear();
   node.refuses_login = false;
@@ -201,6 +202,17 @@ void Survey::on_info(const std::string& address, Facts facts, UnixMs now) {
   merge_twins(address, now);
 }
 
+// Replicas may call a server by a host name, while its Sentinels use its IP address.
+void Survey::use_known_addresses(Facts& facts) const {
+  const auto replace = [this](std::string& address) {
+    if (nodes_.contains(known_as(address))) address = known_as(address);
+  };
+  if (slot_count_ != 0) return;
+  replace(facts.primary);
+  for (Facts::Replica& replica : facts.replicas) replace(replica.address);
+  for (Facts::LinkError& error : facts.link_errors) replace(error.peer);
+}
+
 // A primary lists a replica by the address from which it connects, which in a cluster need not be
 // the one that it announces. The port then identifies it, unless several replicas have that port.
 const std::string& Survey::mapped_replica(const std::string& primary,
@@ -216,7 +228,8 @@ const std::string& Survey::mapped_replica(const std::string& primary,
 }
 
 // If one server is known under two addresses, the address that other nodes report is kept. This
-// happens when the user gave a different address, or when the address of a node has changed.
+// happens when the user gave a different address, or when the address of a node has changed. If
+// both are reported, that of the Sentinels is kept.
 void Survey::merge_twins(const std::string& address, UnixMs now) {
   const Node& node = nodes_.at(address);
   const auto twin = std::ranges::find_if(nodes_, [&](const auto& entry) {
@@ -247,6 +260,14 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
     drop(twin, address);
   } else if (node.named + kUnnamed < twin->second.named) {
     drop(nodes_.find(address), twin->first);
+  } else if (slot_count_ == 0 && !node.is_sentinel &&
+             (node.watched_as.empty() || twin->second.watched_as.empty())) {
+    const auto self = nodes_.find(address);
+    const auto [dropped, kept] =
+        node.watched_as.empty() ? std::pair(self, twin) : std::pair(twin, self);
+    aliases_[dropped->first] = kept->first;
+    drop(dropped, kept->first);
+    for (auto& [other_address, other] : nodes_) use_known_addresses(other.facts);
   }
   build_groups();  // groups must not refer to a removed node
 }

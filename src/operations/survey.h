@@ -127,6 +127,7 @@ class Survey {
   Node& name(const std::string& address, UnixMs now);
   void set_state(Node& node, Node::State state, UnixMs now);
   const std::string& mapped_replica(const std::string& primary, const std::string& listed) const;
+  void use_known_addresses(Facts& facts) const;
   void merge_twins(const std::string& address, UnixMs now);
   std::size_t group_of(Node& node, int depth);
   void forget(UnixMs now);
@@ -165,6 +166,8 @@ class Survey {
   std::map<std::size_t, LastBackup> backups_;  // by group
 };
 
+// Returns why the settings of this node keep it from being promoted, or an empty text.
+Bytes why_never_promoted(const Node& node);
 std::string machine_of(const std::string& address);
 // Returns the name of a group that the user has given as a URL.
 std::string group_name_of(const client::Origin& group);

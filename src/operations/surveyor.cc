@@ -75,7 +75,8 @@ class Surveyor::Probe {
     std::vector<Inquiry> inquiries =
         node.is_sentinel
             ? sentinel_inquiries(node.watches)
-            : server_inquiries(survey().kind() == Survey::Kind::cluster && rank() < kWitnesses);
+            : server_inquiries(survey().kind() == Survey::Kind::cluster && rank() < kWitnesses,
+                               survey().kind() == Survey::Kind::sentinels);
     inquiries.push_back(node.is_sentinel ? Inquiry() : owner_.options_.extra);
     due_.resize(inquiries.size());
     client::Questions questions;
@@ -93,7 +94,9 @@ class Surveyor::Probe {
   }
 
   void take_replies(const std::vector<Inquiry>& inquiries, std::span<const resp::Value> replies) {
-    report_ = {.settings = std::move(report_.settings), .users = std::move(report_.users)};
+    report_.refusal.clear();
+    report_.known.clear();
+    report_.watches.clear();
     for (std::size_t i = 0; i < inquiries.size(); ++i) {
       const std::vector<client::Words>& questions = inquiries[i].questions;
       if (questions.empty()) continue;

@@ -71,14 +71,16 @@ def test_a_machine_of_which_the_dashboard_says_so_may_fail(nodes: Nodes):
     assert "KILL" in (nodes.folder / "trial/timeline.txt").read_text()
 
 
-def broken_programs(nodes: Nodes, settings: str):
-    """Ours, but every data server is started with these settings."""
+def broken_programs(nodes: Nodes, settings: str, of_sentinels: str = ""):
+    """Ours, but every data server is started with these settings, and each Sentinel has one more
+    line in its file."""
     folder = nodes.folder / "bin"
     folder.mkdir()
     for program in set(server_path().parent.iterdir()) - {server_path()}:
         (folder / program.name).symlink_to(program)
     script = folder / "banyan-server"
     script.write_text(f'#!/bin/sh\n[ "$2" = --sentinel ] || set -- "$@" {settings}\n'
+                      f'[ "$2" != --sentinel ] || echo "{of_sentinels}" >>"$1"\n'
                       f'exec {server_path()} "$@"\n')
     script.chmod(0o755)
     return folder
@@ -99,10 +101,11 @@ def test_a_group_that_never_fails_over_is_found_out(nodes: Nodes):
 
 
 def test_a_verdict_that_does_not_hold_is_found_out(nodes: Nodes):
-    """No node reports that the command for a promotion is missing. With this seed, the mistake is
+    """The Sentinels do not report their wrong name for SLAVEOF. With this seed, the mistake is
     harmless and the primary is killed."""
     plan = Plan(("sentinel", "aof-always", *PLAIN), ((Event(("try-verdict",), seed=15),),))
-    findings = carry_out(nodes, plan, broken_programs(nodes, "--rename-command SLAVEOF hidden"))
+    findings = carry_out(nodes, plan, broken_programs(
+        nodes, "", "sentinel rename-command ams-group1 SLAVEOF hidden"))
     assert "honesty/verdict" in [each.kind for each in findings], findings
 
 

@@ -54,6 +54,10 @@ def wrong_login(operator: Operator) -> AbstractContextManager[None]:
     return on_sentinels(operator, "auth-pass", "forgotten", operator.deployment.node_password)
 
 
+def old_password(operator: Operator) -> AbstractContextManager[None]:
+    return on_servers(operator, "masterauth", "forgotten", operator.deployment.node_password)
+
+
 def lacking_right(operator: Operator) -> AbstractContextManager[None]:
     right = operator.chance.choice(["slaveof", "multi", "exec", "publish", "info", "failover"])
     words = ("ACL", "SETUSER", configuration.NODE_USER)
@@ -96,7 +100,8 @@ def mistakes_of(operator: Operator) -> list[Callable[[Operator], AbstractContext
     deployment = operator.deployment
     has_users, has_sentinels = deployment.plan.has("acl-users"), deployment.has_sentinels
     return [never_promoted, needing_replicas, firewall, *[high_quorum] * has_sentinels,
-            *[lacking_user] * has_users, *[wrong_login, lacking_right] * (has_users and has_sentinels)]
+            *[lacking_user, old_password] * has_users,
+            *[wrong_login, lacking_right] * (has_users and has_sentinels)]
 
 
 def place_at_random(operator: Operator) -> dict[Member, str]:
@@ -120,8 +125,9 @@ def choose_victims(operator: Operator, zones: dict[Member, str]) -> list[Member]
                   " ".join(each["text"] for each in shown["problems"]))
     if not shown["headline"].startswith("Serving"):
         return []
-    machines, critical_zones = ({each["subject"] for each in shown["problems"] if each["code"] == code}
-                                for code in ("critical_machine", "critical_zone"))
+    machines, critical_zones = (
+        {each["subject"] for each in shown["problems"] if each["code"] == code}
+        for code in ("critical_machine", "critical_zone"))
     places = [[each] for each in operator.site.nodes() if not any(map(each.is_at, machines))]
     if len(set(zones.values())) > 1:
         places += [[each for each in zones if zones[each] == zone]

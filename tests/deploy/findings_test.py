@@ -200,8 +200,10 @@ def test_the_settings_of_a_group(nodes: Nodes):
             ("three replicas are needed", "writes_refused", told(primary, needed, 3, 0)),
             ("a replica has other rights", "users_differ critical_machine",
              told(replicas[:1], "ACL SETUSER default", "-set", "+@all")),
-            ("a replica is full", "memory_full",
+            ("a replica is too small", "memory_full critical_machine",
              told(replicas[:1], "CONFIG SET maxmemory", "100kb", 0)),
+            ("a replica has an old password", "login_refused",
+             told(replicas[:1], "CONFIG SET masteruser", "gone", "banyan")),
             ("two machines share a zone", "critical_zone",
              told([*primary, replicas[0]], "CONFIG SET availability-zone", "a", ""),
              told(replicas[1:], "CONFIG SET availability-zone", "b", ""))])
@@ -250,6 +252,9 @@ def test_a_group_of_voters(nodes: Nodes):
     with Judged(nodes, durability="quorum") as shop:
         shop.start()
         replica = shop.replicas()[:1]
+        said = banyan("doctor", replica[0].file("conf"), shop.sentinels[0].file("conf"),
+                      status=None)
+        assert "No answer" not in said and "Unknown" not in said, said
         shop.go_through([
             ("a voter does not wait for its disk", "voter_not_durable",
              shop.told(replica, "CONFIG SET appendfsync", "everysec", "always")),

@@ -167,6 +167,20 @@ std::string safe_name(std::string name) {
   return name;
 }
 
+// All servers of a group need the same users. If this one would refuse its own login, it cannot
+// follow a new primary, although its present link may be older than the mistake.
+std::string user_lines(Node& node) {
+  const users::Users& all = node.shared().users;
+  const config::Replication& settings = node.settings().replication;
+  const auto user =
+      settings.primary_user.empty() ? all.default_user() : all.find(settings.primary_user);
+  const bool is_accepted = user != nullptr && user->rights().is_on() &&
+                           (user->rights().takes_any_password() ||
+                            user->rights().is_password(settings.primary_password));
+  return fmt::format("acl_changes:{}\r\nacl_accepts_masterauth:{:d}\r\n", all.changes(),
+                     is_accepted);
+}
+
 }  // namespace
 
 std::string denial_lines(Node& node) {
@@ -185,7 +199,7 @@ std::string stats_info(Node& node) {
   const NodeTotals totals = totals_of(node);
   return traffic_lines(node, totals) + keys_lines(node, totals) + loop_lines(node, totals) +
          fmt::format("tool_commands_processed:{}\r\n", totals.tool_commands) + denial_lines(node) +
-         fmt::format("acl_changes:{}\r\n", node.shared().users.changes());
+         user_lines(node);
 }
 
 std::string command_stats_info(Node& node) {

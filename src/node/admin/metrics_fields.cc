@@ -154,6 +154,7 @@ constexpr MetricField kMetricFields[] = {
     {"acl_access_denied_key", "acl_access_denied_key_total", kCounter},
     {"acl_access_denied_channel", "acl_access_denied_channel_total", kCounter},
     {"acl_changes"},
+    {"acl_accepts_masterauth"},
     // replication
     {"slave_priority"},
     {"connected_slaves"},

@@ -3,7 +3,8 @@
 // Vocabulary   A *probe* sends the commands that a failover needs in a form that has no effect, so
 //              that a missing permission shows before it is too late.
 // Invariants   A Sentinel that logs in as a user probes on each connection, and when the server
-//              reports a change of its users. Any Sentinel repeats the probe while a command is refused, to notice when it is granted.
+//              reports a change of its users. Any Sentinel repeats the probe while a command is
+//              refused, to notice when it is granted.
 // Threads      None.
 #pragma once
 

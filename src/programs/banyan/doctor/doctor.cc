@@ -75,9 +75,13 @@ bool needs_login(RemoteServer& server, const Fields& settings) {
                               [](const resp::Value& flag) { return flag.text == "nopass"; });
 }
 
+bool is_sentinel(const Fields& info) {
+  return field(info, "redis_mode") == "sentinel" || field(info, "server_mode") == "sentinel";
+}
+
 std::string summary(const Fields& info) {
   const std::string program = product_of(info);
-  if (field(info, "redis_mode") == "sentinel") return program + ", Sentinel";
+  if (is_sentinel(info)) return program + ", Sentinel";
   if (field(info, "role") == "slave")
     return fmt::format("{}, replica of {}:{}", program, field(info, "master_host"),
                        field(info, "master_port"));
@@ -119,7 +123,7 @@ void Examination::examine(const Target& target) {
                 !target.access.address.path.empty() || machine_.is_own(target.access.address.host),
             .info = *info};
   report([&](Advices& to) { advise_on_address_conflict(node, to); });
-  if (field(*info, "redis_mode") != "sentinel") examine_server(target, server, std::move(node));
+  if (!is_sentinel(*info)) examine_server(target, server, std::move(node));
   if (!surveyed_.contains(field(*info, "run_id"))) examine_deployment(target, *info);
 }
 

@@ -22,8 +22,12 @@ operations::Survey survey_around(Loop& loop, const Access& access, const Fields&
   login.password = access.password;
   login.is_encrypted = access.is_encrypted;
   deployment.login = deployment.sentinel_login = login;
-  for (const std::string& password : {password_from_environment(), std::string()})
-    if (std::exchange(login.password, password) != password) options.other_logins.push_back(login);
+  for (const std::string& password : {password_from_environment(), std::string()}) {
+    if (password == login.password) continue;
+    login.user.clear();
+    login.password = password;
+    options.other_logins.push_back(login);
+  }
 
   operations::Survey survey(deployment);
   auto surveyor = std::make_unique<operations::Surveyor>(loop, deployment, survey, options);

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "base/number.h"
+#include "base/password_file.h"
 #include "base/tls_options.h"
 
 namespace banyan::doctor {
@@ -42,6 +43,14 @@ Result<Target> target_of_file(Files& files, const std::string& path) {
       .address = {.host = host_of(settings.network), .port = settings.network.port, .path = {}},
       .password = settings.security.password};
   if (access.password.empty()) access.password = password_from_environment();
+  // An ACL file has only hashes, but the servers of a group log in to each other with its users.
+  if (const config::Replication& link = settings.replication;
+      access.password.empty() && !settings.security.acl_file.empty()) {
+    access.password = link.primary_password_file.empty()
+                          ? link.primary_password
+                          : read_password(files, link.primary_password_file).value_or("");
+    if (!access.password.empty()) access.user = link.primary_user;
+  }
   if (settings.network.port == 0) {
     access.is_encrypted = settings.tls.port != 0;
     access.address.port = settings.tls.port;
