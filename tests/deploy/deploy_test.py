@@ -129,7 +129,7 @@ def test_a_cluster_grows_and_shrinks_under_load(nodes: Nodes):
         check_writes(writer)
         check_login_is_needed(shop)
         assert b"cluster_known_nodes:6\r" in shop.call(shop.servers()[0], "CLUSTER", "INFO")
-        assert shop.apply().startswith("Nothing differs")
+        assert (said := shop.apply()).startswith("Nothing differs"), said
         shop.edit(machines=HOSTS[3:], proxies=0).install()
         assert "all described servers are new and empty" in shop.run("apply", "--yes", code=1)
 
@@ -251,7 +251,7 @@ def test_servers_of_others_and_their_keys_are_left_alone(nodes: Nodes):
         guest = nodes.banyan(masterauth=shop.password(),
                              replicaof=[primary.machine.name, str(shop.port)])
         guest.wait_link_up()
-        assert shop.apply().startswith("Nothing differs") and guest.is_running()
+        assert (said := shop.apply()).startswith("Nothing differs"), said and guest.is_running()
         # The third server has been used alone before it is to join.
         shop.edit(copies=3).install()
         third = Unit(shop.folder / HOSTS[2], f"banyan@{shop.port}")

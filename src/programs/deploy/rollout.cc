@@ -43,7 +43,9 @@ bool saves(const client::Words& words) {
   return words == client::Words{"CONFIG", "REWRITE"} || words == client::Words{"ACL", "SAVE"};
 }
 
-std::vector<std::string> findings_of(const View& view, const std::vector<Companion>& companions) {
+using Findings = std::vector<operations::Finding>;
+
+Findings findings_of(const View& view, const std::vector<Companion>& companions) {
   using State = operations::ProxyView::State;
   std::vector<operations::ProxyView> proxies;
   for (const Companion& its : companions)
@@ -52,10 +54,19 @@ std::vector<std::string> findings_of(const View& view, const std::vector<Compani
           {.address = operations::address_text(its.service.host, its.service.instance),
            .state = its.is_dead_proxy() ? State::down : State::up,
            .error = its.text});
-  std::vector<std::string> texts;
-  for (const operations::Finding& finding : operations::judge(survey_of(view), {proxies}).findings)
-    if (finding.level != operations::Level::fine) texts.push_back(operations::lines_of(finding));
-  return texts;
+  Findings findings = operations::judge(survey_of(view), {proxies}).findings;
+  std::erase_if(findings, [](const auto& its) { return its.level == operations::Level::fine; });
+  return findings;
+}
+
+// A description may ask for a single proxy or a single copy, so these findings are no difference.
+bool is_about_layout(const operations::Finding& finding) {
+  return finding.code.starts_with("critical_") || finding.code == "no_successor";
+}
+
+void warn(const std::vector<std::string>& warnings, const Findings& findings) {
+  for (const std::string& line : warnings) say("Warning: " + line);
+  for (const operations::Finding& finding : findings) say("Warning: " + lines_of(finding));
 }
 
 class Rollout {
@@ -130,8 +141,7 @@ class Rollout {
         return view;
       }
       if (os::monotonic_now() < end) continue;
-      if (!sources_.record.empty())
-        for (const std::string& lines : findings_of(view, {})) say("Warning: " + lines);
+      if (!sources_.record.empty()) warn({}, findings_of(view, {}));
       return fail(fmt::format(
           "nothing was changed, because not all servers can be used:{}\n{}", absent,
           absent.contains("WRONGPASS")
@@ -174,9 +184,6 @@ class Rollout {
       if (its.state != Companion::State::as_described && !its.is_dead_proxy())
         (its.state == Companion::State::outdated ? outlook.at_restart : outlook.warnings)
             .push_back(its.text);
-    if (!outlook.creates)
-      for (std::string& lines : findings_of(view, companions))
-        outlook.warnings.push_back(std::move(lines));
     return outlook;
   }
 
@@ -189,13 +196,15 @@ class Rollout {
     for (const std::string& line : outlook.at_restart) lines.push_back("At a restart: " + line);
     if (restarts()) lines.emplace_back("Restart all programs, replicas first.");
     for (const std::string& line : outlook.losses) lines.push_back("At risk: " + line);
-    say(!lines.empty()             ? "Plan:"
-        : outlook.warnings.empty() ? "Nothing differs from the description."
-                                   : "No server has to be changed.");
+    const Findings findings = outlook.creates ? Findings() : findings_of(view, companions);
+    const bool is_sound =
+        outlook.warnings.empty() && std::ranges::all_of(findings, is_about_layout);
+    say(!lines.empty() ? "Plan:"
+        : is_sound     ? "Nothing differs from the description."
+                       : "No server has to be changed.");
     for (const std::string& line : lines) say("  " + line);
     // A real run gives its warnings at the end, since its steps may remove their causes.
-    if (told_.is_dry)
-      for (const std::string& line : outlook.warnings) say("Warning: " + line);
+    if (told_.is_dry) warn(outlook.warnings, findings);
   }
 
   Result<> take_steps() {
@@ -316,7 +325,7 @@ class Rollout {
     const Description& description = sources_.description;
     say("The servers are as described.");
     const Outlook outlook = whole_outlook(view, companions);
-    for (const std::string& line : outlook.warnings) say("Warning: " + line);
+    warn(outlook.warnings, findings_of(view, companions));
     if (!outlook.at_restart.empty())
       say(fmt::format("This needs render, install and restart: {}",
                       fmt::join(outlook.at_restart, " ")));
