@@ -42,7 +42,7 @@ def test_proxies_and_backups_are_compared_with_their_files(nodes: Nodes):
         for more in (["--dry-run"], []):
             said = shop.run("apply", "--timeout", "1", *more)
             assert "Nothing differs" not in said and f"proxy at {HOSTS[1]}" not in said
-            assert f"Warning: banyan-proxy@{shop.port + 6} on {HOSTS[1]} does not serve" in said
+            assert f"Warning: The proxy {HOSTS[1]}:{shop.port + 6} does not answer" in said
             assert f"Warning: banyan-backup@shop on {HOSTS[0]} does not record" in said
         shop.roll_out()
         assert shop.apply().startswith("Nothing differs")
