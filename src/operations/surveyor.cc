@@ -57,8 +57,8 @@ class Surveyor::Probe {
   }
 
   template <class Then>
-  void ask(client::Questions questions, Then then) {
-    line_->ask_within(kReplyTimeout, to_, std::move(questions),
+  void ask(const client::Questions& questions, Then then) {
+    line_->ask_within(kReplyTimeout, to_, questions,
                       [this, then = std::move(then)](const Result<client::Replies>& replies) {
                         replies ? then(*replies) : fail(replies.error());
                       });
@@ -90,7 +90,7 @@ class Surveyor::Probe {
       views_due_ = begun_ + std::min((loop().precise_now() - begun_) * 10, kPauseMax);
       end_round();
     };
-    questions.count == 0 ? take({}) : ask(std::move(questions), std::move(take));
+    questions.count == 0 ? take({}) : ask(questions, std::move(take));
   }
 
   void take_replies(const std::vector<Inquiry>& inquiries, std::span<const resp::Value> replies) {
