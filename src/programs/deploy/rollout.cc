@@ -136,8 +136,10 @@ class Rollout {
       for (const Seen& member : view.members)
         if (!member.is_up()) absent += fmt::format("\n  {}: {}", member.name, member.error);
       if (absent.empty()) {
-        for (Seen& member : view.members)
-          if ((member.is_outdated = restarts())) outdated_.insert(member.facts.run_id);
+        for (Seen& member : view.members) {
+          member.is_outdated = restarts();
+          if (member.is_outdated) outdated_.insert(member.facts.run_id);
+        }
         return view;
       }
       if (os::monotonic_now() < end) continue;
@@ -223,7 +225,7 @@ class Rollout {
       if (is_new) say(step.text);
       // A restart command that has failed is not run again, since it may do more than restart.
       if (step.kind == Step::Kind::restart && is_new) TRY_DO(restart_member(*step.member));
-      const Result<> taken = take(step);
+      Result<> taken = take(step);
       const Instant now = os::monotonic_now();
       if (is_new) progressed = now;
       if (taken) unhindered = now;
