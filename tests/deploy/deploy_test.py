@@ -251,7 +251,8 @@ def test_servers_of_others_and_their_keys_are_left_alone(nodes: Nodes):
         guest = nodes.banyan(masterauth=shop.password(),
                              replicaof=[primary.machine.name, str(shop.port)])
         guest.wait_link_up()
-        assert (said := shop.apply()).startswith("Nothing differs"), said and guest.is_running()
+        wait_until(lambda: f"{guest.address} cannot be reached" in shop.apply(), "it is named", 30)
+        assert (said := shop.apply()).startswith("Nothing differs") and guest.is_running(), said
         # The third server has been used alone before it is to join.
         shop.edit(copies=3).install()
         third = Unit(shop.folder / HOSTS[2], f"banyan@{shop.port}")

@@ -59,9 +59,11 @@ Findings findings_of(const View& view, const std::vector<Companion>& companions)
   return findings;
 }
 
-// A description may ask for a single proxy or a single copy, so these findings are no difference.
-bool is_about_layout(const operations::Finding& finding) {
-  return finding.code.starts_with("critical_") || finding.code == "no_successor";
+// A description may ask for a single proxy or a single copy. A node that was not seen is a guest,
+// because the plan names each member that does not answer.
+bool is_no_difference(const operations::Finding& finding) {
+  return finding.code.starts_with("critical_") || finding.code == "no_successor" ||
+         finding.code == "node_unseen";
 }
 
 void warn(const std::vector<std::string>& warnings, const Findings& findings) {
@@ -200,7 +202,7 @@ class Rollout {
     for (const std::string& line : outlook.losses) lines.push_back("At risk: " + line);
     const Findings findings = outlook.creates ? Findings() : findings_of(view, companions);
     const bool is_sound =
-        outlook.warnings.empty() && std::ranges::all_of(findings, is_about_layout);
+        outlook.warnings.empty() && std::ranges::all_of(findings, is_no_difference);
     say(!lines.empty() ? "Plan:"
         : is_sound     ? "Nothing differs from the description."
                        : "No server has to be changed.");
