@@ -65,6 +65,8 @@ void Connection::answer_busy(dispatch::Dispatcher& dispatcher) {
     gather();
   }
   if (closing_ || parser_.gathers_apart() || pending_.empty()) return;
+  // The script may have ended since the worker looked, and this client may know that already.
+  if (worker_.shared().long_scripts == 0) return yield();
   (void)run_with(dispatcher, pending(), true);
   if (!closing_ && !flush_queued_) flush();
 }
