@@ -84,6 +84,19 @@ def test_a_promoted_replica_finds_a_site_whose_named_node_is_gone(nodes: Nodes):
         wait_until(lambda: node.call("GET", "count") == b"2", "both are counted", 30)
 
 
+def test_silent_addresses_of_a_site_do_not_delay_the_question_to_the_next(nodes: Nodes):
+    """A question fails after five seconds, so asking these in turn would take over a minute."""
+    ams, fra = (nodes.banyan(active_site=name) for name in ("ams", "fra"))
+    doors = [nodes.cutter(fra) for _ in range(14)]
+    for door in doors:
+        door.stall()
+    peers = " ".join(f"fra 127.0.0.1 {each.port}" for each in (*doors, fra))
+    ams.call("CONFIG", "SET", "active-peer", peers)
+    name_peer([fra], "ams", ams)
+    wait_until(lambda: all(b",state=online" in node.call("ACTIVE", "STATUS")
+                           for node in (ams, fra)), "the sites are linked", 30)
+
+
 def test_a_stock_redis_follows_a_site(nodes: Nodes):
     redis = nodes.redis(enable_debug_command="yes")
     sites = Sites(nodes, repl_diskless_sync_delay=0)

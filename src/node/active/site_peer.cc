@@ -87,32 +87,54 @@ void SitePeer::watch() {
   if (!addresses_.empty()) ask_for_nodes();
 }
 
-void SitePeer::ask_for_nodes() {
-  const bool is_linked = state() > SiteLink::State::down;
-  if (connection_ && connection_->has_failed()) {
-    failure_ = connection_->failure();
-    failed_ = asked_;
-    is_refused_ = connection_->is_refused();
-    connection_.reset();
-  }
-  if (context_.now() < asks_at_ || (connection_ && connection_->awaited() > 0)) return;
-  asks_at_ = context_.now() + (is_linked || is_refused_ ? 1s : 200ms);
+void SitePeer::drop_failed_questions() {
+  asked_.remove_if([this](Asked& its) {
+    if (!its.connection.has_failed()) return false;
+    failure_ = its.connection.failure();
+    failed_ = its.address;
+    is_refused_ = its.connection.is_refused();
+    return true;
+  });
+}
+
+std::vector<Address> SitePeer::known_addresses() const {
   std::vector<Address> all = addresses_;
   for (const SiteNode& node : nodes_)
     if (const Address address{node.host, node.port, {}}; std::ranges::count(all, address) == 0)
       all.push_back(address);
-  if (!connection_ || (!is_linked && all.size() > 1))
-    connection_.emplace(context_.node, asked_ = all[turn_++ % all.size()]);
-  connection_->ask({"NODES", name_}, [this](const resp::Value& reply) { take_nodes(reply); });
+  return all;
 }
 
-void SitePeer::take_nodes(const resp::Value& reply) {
+void SitePeer::ask_for_nodes() {
+  const bool is_linked = state() > SiteLink::State::down;
+  drop_failed_questions();
+  if (context_.now() < asks_at_) return;
+  const std::vector<Address> all = known_addresses();
+  const auto has_answered = [](const Asked& its) { return its.connection.awaited() == 0; };
+  if (asked_.empty() || (!is_linked && all.size() > 1)) {
+    asked_.remove_if(has_answered);
+    const Address& next = all[turn_++ % all.size()];
+    if (std::ranges::count(asked_, next, &Asked::address) > 0) return;
+    asked_.emplace_front(context_.node, next);
+  } else {
+    const auto kept = std::ranges::find_if(asked_, has_answered);
+    if (kept == asked_.end()) return;
+    asked_.remove_if([&](const Asked& its) { return &its != &*kept; });
+  }
+  asks_at_ = context_.now() + (is_linked || is_refused_ ? 1s : 200ms);
+  Asked& asked = asked_.front();
+  asked.connection.ask({"NODES", name_}, [this, from = asked.address](const resp::Value& reply) {
+    take_nodes(from, reply);
+  });
+}
+
+void SitePeer::take_nodes(const Address& from, const resp::Value& reply) {
   active::Unpacker in(reply.text);
   std::vector<SiteNode> nodes;
   while (!in.is_at_end()) {
     SiteNode node{std::string(in.text()), static_cast<std::uint16_t>(in.number(UINT16_MAX)),
                   active::Progress::unpack(in).slots()};
-    if (node.host.empty()) node = {asked_.host, asked_.port, std::move(node.slots)};
+    if (node.host.empty()) node = {from.host, from.port, std::move(node.slots)};
     nodes.push_back(std::move(node));
   }
   if (!in.is_good()) return;

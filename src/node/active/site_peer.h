@@ -4,7 +4,8 @@
 //
 // Threads   The main worker's thread, inside the gate.
 // Failure   While a link is missing, it asks one node after another, both those in active-peer and
-//           those that earlier replies have listed.
+//           those that earlier replies have listed. It does not wait for a silent node before it
+//           asks the next, because all addresses of a site may have changed.
 #pragma once
 
 #include <list>
@@ -45,8 +46,16 @@ class SitePeer {
   void make_links();
 
  private:
+  struct Asked {
+    Asked(Node& node, const Address& to) : address(to), connection(node, to) {}
+    Address address;
+    SiteConnection connection;
+  };
+
+  void drop_failed_questions();
+  std::vector<Address> known_addresses() const;
   void ask_for_nodes();
-  void take_nodes(const resp::Value& reply);
+  void take_nodes(const Address& from, const resp::Value& reply);
   void report_state();
   bool note_failure(SiteLink::State worst);
 
@@ -58,8 +67,8 @@ class SitePeer {
   std::list<SiteLink> links_;
   std::uint64_t first_lacked_ = 0;  // the section that lag_ms() found last
 
-  std::optional<SiteConnection> connection_;
-  Address asked_, failed_;  // the second is where failure_ came from
+  std::list<Asked> asked_;  // at most one for each address
+  Address failed_;          // where failure_ came from
   std::size_t turn_ = 0;
   Instant asks_at_{};
   std::string failure_;
