@@ -53,6 +53,9 @@ struct HttpRequest {
   // The request may use a connection that an earlier one has left open. If the server has just
   // closed that connection, the request is sent again, so it must be safe to carry it out twice.
   bool may_repeat = false;
+  // If this is set, it receives the body of a response with status 200 in pieces as they arrive,
+  // and that body does not count towards response_bytes_max. It must not use the client.
+  std::function<void(Bytes piece)> on_body = {};
 };
 
 struct HttpResponse {

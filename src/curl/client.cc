@@ -65,7 +65,7 @@ Result<Address> parse_origin(const std::string& origin) {
 class Transfer {
  public:
   explicit Transfer(HttpRequest request)
-      : request_(std::move(request)), response_(request_.response_bytes_max) {
+      : request_(std::move(request)), response_(request_.response_bytes_max, request_.on_body) {
     CHECK(handle_ != nullptr);  // out of memory
   }
   Transfer(const Transfer&) = delete;

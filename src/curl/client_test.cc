@@ -167,6 +167,24 @@ TEST_F(HttpClientTest, refuses_an_answer_above_the_limit) {
     EXPECT_TRUE(error_text(*outcome, Errc::corrupt).ends_with(": the answer is too long"));
 }
 
+TEST_F(HttpClientTest, passes_on_a_successful_body_without_a_limit_and_keeps_that_of_a_refusal) {
+  std::string passed;
+  const auto streamed = [&](Bytes answer) -> const Outcome& {
+    HttpRequest request = post_to(serve(answer, Then::stay_open).address());
+    request.response_bytes_max = 1000;
+    request.on_body = [&](Bytes piece) { passed += piece; };
+    return send(std::move(request));
+  };
+  const std::string body(0x1000, 'x');
+  const Outcome& served = streamed(fmt::format("{}1000\r\n{}\r\n0\r\n\r\n", kChunkedHead, body));
+  const Outcome& refused = streamed(kAnswer);
+  run();
+  ASSERT_TRUE(served.has_value() && refused.has_value());
+  EXPECT_EQ(passed, body);
+  EXPECT_EQ(served->body, "");
+  EXPECT_EQ(refused->body, "{}");
+}
+
 TEST_F(HttpClientTest, sends_the_target_and_headers_unchanged) {
   constexpr Bytes kTarget = "/a/../b/./%2e%zz%//{\"x\"}|\\\xc3\xa4\xff?q=%00&r=[1]#f";
   ScriptedServer& server = serve(kAnswer);

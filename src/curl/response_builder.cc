@@ -14,6 +14,10 @@ Result<> ResponseBuilder::add_header_line(Bytes line) {
 }
 
 Result<> ResponseBuilder::add_body(Bytes piece) {
+  if (on_body_ && response_.status == 200) {
+    on_body_(piece);
+    return {};
+  }
   TRY_DO(count(piece));
   response_.body += piece;
   return {};

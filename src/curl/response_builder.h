@@ -16,7 +16,9 @@ namespace banyan::curl {
 
 class ResponseBuilder {
  public:
-  explicit ResponseBuilder(std::size_t bytes_max) : bytes_left_(bytes_max) {}
+  // See HttpRequest::on_body.
+  explicit ResponseBuilder(std::size_t bytes_max, std::function<void(Bytes)> on_body = {})
+      : bytes_left_(bytes_max), on_body_(std::move(on_body)) {}
 
   Result<> add_header_line(Bytes line);  // with its line break
   Result<> add_body(Bytes piece);
@@ -32,6 +34,7 @@ class ResponseBuilder {
   Result<> end_head();
 
   std::size_t bytes_left_;
+  const std::function<void(Bytes)> on_body_;
   Part expected_ = Part::status_line;
   HttpResponse response_;
 };
