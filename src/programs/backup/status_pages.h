@@ -9,9 +9,6 @@
 
 namespace banyan::backup {
 
-// The time that is allowed for taking and verifying a scheduled backup.
-inline constexpr UnixMs kBackupGraceMs = 2h / 1ms;
-
 struct Status {
   // Each is zero if there is none.
   UnixMs verified_base_time = 0, stored_until = 0;
