@@ -65,7 +65,8 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
                    if (is_always()) out.emplace_back(Sync{.is_awaited = true});
                  },
                  [&](const DiskAwaited&) {
-                   if (settings_.fsync != FsyncPolicy::never)
+                   // A voter asks again as soon as a sync has ended, also if that has failed.
+                   if (settings_.fsync != FsyncPolicy::never && !view.has_failed)
                      out.emplace_back(Sync{.is_awaited = true});
                  },
              },

@@ -216,6 +216,19 @@ TEST_F(AofPlanTest, without_fsync_the_disk_is_left_to_the_kernel) {
   EXPECT_FALSE(find<Sync>());
 }
 
+TEST_F(AofPlanTest, waiting_for_a_disk_that_fails_leaves_the_next_attempt_to_the_tick) {
+  open(FsyncPolicy::always);
+  log_is(20, 10, 10);
+  view.has_failed = true;
+  after(DiskAwaited{});
+  EXPECT_FALSE(find<Sync>());
+  after(100ms);
+  EXPECT_TRUE(find<Write>());
+  view.has_failed = false;
+  after(DiskAwaited{});
+  EXPECT_TRUE(find<Sync>());
+}
+
 TEST_F(AofPlanTest, writes_are_refused_while_they_fail) {
   open(FsyncPolicy::every_second);
   log_is(20, 10, 10);
