@@ -213,6 +213,10 @@ void Voter::change_roster(Names wanted, Instant now, Actions& out) {
   // If this change undoes the previous one, forget the list in between, so that it cannot be
   // restored without the check.
   earlier_voters_ = are_same(wanted, earlier_voters_) ? Names() : voters();
+  // The confirmations of a new voter have not counted so far, so its silence begins now. Writes
+  // wait for it, and are not refused.
+  for (const std::string& voter : wanted)
+    if (!electorate_.has(voter)) peers_.all()[voter].confirmed_at = now;
   electorate_.issue_roster(promise_.epoch, std::move(wanted));
   roster_from_.reset();
   was_settled_ = false;

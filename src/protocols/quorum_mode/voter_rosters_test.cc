@@ -76,6 +76,20 @@ TEST_F(RosterTest, a_leader_changes_one_voter_and_waits_until_a_majority_has_the
   EXPECT_FALSE(accepts({"a", "b", "d"})) << "the leader's own disk lacks it";
 }
 
+TEST_F(RosterTest, writes_wait_for_a_voter_that_is_added_while_another_is_dead) {
+  lead({"b"});
+  pass(5s, [this] { follow("b"); });
+  tell(VotersOrdered{{"a", "b", "c", "d"}});
+  EXPECT_TRUE(voter.has_majority(data, 1s, now));
+  const std::int64_t certain = voter.certain();
+  data.rank.offset += 10;
+  follow("b");
+  EXPECT_EQ(voter.certain(), certain) << "two of four have the write";
+  data.rank.offset -= 10;
+  pass(Peers::kSilence + 200ms, [this] { follow("b"); });
+  EXPECT_FALSE(voter.has_majority(data, 1s, now)) << "d has never confirmed";
+}
+
 TEST_F(RosterTest, a_leader_removes_the_other_of_two_voters_after_that_one_has_left) {
   start({"0000000a", true, Epoch{3}, 1, {"a", "b"}}, {"a", "b"});
   lead({"b"});
