@@ -268,6 +268,8 @@ def check_new_certificate(certificates: Certificates, proxy: Proxy, port: int) -
     certificates.make("server", "renewed")
     os.kill(proxy.pid, signal.SIGHUP)
     wait_until(lambda: name() == "renewed", "the new certificate is shown")
+    certificates.make("server", "unannounced")
+    wait_until(lambda: name() == "unannounced", "the changed files are noticed", 30)
 
 
 def test_a_server_of_another_authority_is_refused(nodes: Nodes):

@@ -71,11 +71,7 @@ int main(int argc, char** argv) {
   succession.inherit();
   for (const Signal signal : {Signal::terminate, Signal::interrupt})
     env.on_signal(signal, [&] { succession.end(operation->drain); });
-  env.on_signal(Signal::hang_up, [&env, &settings = parsed->settings] {
-    if (const Result<> read = proxy::configure_tls(env, settings); !read)
-      fmt::print(stderr, "banyan-proxy: cannot reload the certificates; keeping the old ones: {}\n",
-                 read.error().describe());
-  });
+  proxy::watch_certificates(env, parsed->settings);
   Result<> started = proxy::configure_tls(env, parsed->settings);
   if (started) started = proxy.start();
   if (started && operation->metrics) started = pages.start(*operation->metrics);

@@ -1,8 +1,43 @@
 #include "programs/proxy/tls.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "base/crc.h"
+
 namespace banyan::proxy {
+namespace {
+
+std::uint64_t digest_of_certificates(Files& files, const TlsOptions& tls) {
+  std::uint64_t digest = 0;
+  for (const std::string* path : {&tls.certificate_file, &tls.key_file, &tls.ca_certificate_file})
+    if (!path->empty()) digest = crc64(digest, read_whole_file(files, *path).value_or(""));
+  return digest;
+}
+
+void reload_certificates(net::KernelEnv& env, const Settings& settings) {
+  if (const Result<> read = configure_tls(env, settings); !read)
+    fmt::print(stderr, "banyan-proxy: cannot reload the certificates; keeping the old ones: {}\n",
+               read.error().describe());
+}
+
+void reload_after_change(net::KernelEnv& env, const Settings& settings, std::uint64_t loaded) {
+  constexpr Duration kInterval = 5s;
+  env.main_loop().call_after(kInterval, [&env, &settings, loaded] {
+    const std::uint64_t present = digest_of_certificates(env.files(), settings.operation.tls);
+    if (present != loaded) reload_certificates(env, settings);
+    reload_after_change(env, settings, present);
+  });
+}
+
+}  // namespace
+
+void watch_certificates(net::KernelEnv& env, const Settings& settings) {
+  env.on_signal(Signal::hang_up, [&env, &settings] { reload_certificates(env, settings); });
+  if (const std::uint64_t digest = digest_of_certificates(env.files(), settings.operation.tls))
+    reload_after_change(env, settings, digest);
+}
 
 Result<> configure_tls(net::KernelEnv& env, const Settings& settings) {
   const TlsOptions& tls = settings.operation.tls;

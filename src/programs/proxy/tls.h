@@ -12,5 +12,8 @@ namespace banyan::proxy {
 
 // Reads or reloads the certificates and keys. They apply to new connections.
 Result<> configure_tls(net::KernelEnv& env, const Settings& settings);
+// From now on, reloads them on SIGHUP and when their files change. `settings` must outlive the
+// main loop's run. A failure is printed once for each change.
+void watch_certificates(net::KernelEnv& env, const Settings& settings);
 
 }  // namespace banyan::proxy
