@@ -30,6 +30,19 @@ def write_keys(client, count: int) -> None:
         client.call("SET", f"key{number}", number)
 
 
+def test_other_data_at_the_same_address_are_refused_if_only_the_ids_count(nodes: Nodes):
+    destination, source = Destination(nodes), nodes.banyan(save="")
+    destination.environment["BANYAN_BACKUP_IDS_ONLY"] = "yes"
+    source.call("SET", "precious", 1)
+    for _ in range(2):
+        destination.succeed("create", url(source))
+    source.kill()
+    source.start().call("SET", "other", 1)
+    assert "--new-source" in destination.fail("create", url(source))
+    assert destination.restored().call("KEYS", "*") == [b"precious"]
+    destination.succeed("create", url(source), "--new-source")
+
+
 def test_a_released_destination_is_restored_and_continued_at_another_address(nodes: Nodes):
     shutil.copytree(RELEASED, nodes.folder, dirs_exist_ok=True)
     destination = Destination(nodes)

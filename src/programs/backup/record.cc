@@ -8,6 +8,7 @@
 #include "programs/backup/actions.h"
 #include "programs/backup/restoring/verification.h"
 #include "programs/backup/service.h"
+#include "programs/backup/store/s3_login.h"
 #include "programs/backup/store/times.h"
 
 namespace banyan::backup {
@@ -80,7 +81,8 @@ Result<> Recording::serve(WriterClaim& claim, std::uint64_t& last_segment) {
   TRY(Catalog catalog, read_catalog(repository_.destination));
   TRY(Start start,
       find_start(repository_, catalog,
-                 {source_, told_.servers_name, told_.is_new_source, told_.action == Action::run}));
+                 {source_, told_.servers_name, told_.is_new_source, told_.action == Action::run,
+                  from_environment({"BANYAN_BACKUP_IDS_ONLY"}) == "yes"}));
   last_segment = catalog.last_segment();
   std::promise<Result<>> outcome;
   os::on_loop(loop_, [&] {

@@ -33,7 +33,9 @@ Result<bool> is_known_source(const Repository& repository, const Catalog& catalo
                              const Applicant& source) {
   if (catalog.backups.empty()) return true;
   const std::string& url = catalog.backups.back().source;
-  if (url == source.name || share_an_address(url, source.shape.deployment)) return true;
+  if (!source.is_known_by_ids_only &&
+      (url == source.name || share_an_address(url, source.shape.deployment)))
+    return true;
   const std::set<std::string> ids = recorded_ids(repository, catalog);
   Servers servers(repository.env, source.shape.deployment);
   TRY(const Servers::Answers answers, servers.ask_each_primary({"INFO"}));

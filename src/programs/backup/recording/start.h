@@ -24,6 +24,7 @@ struct Applicant {
   std::string name;            // the URL without its login
   bool is_new_source = false;  // the user accepts it, whatever the destination has
   bool continues_log = false;
+  bool is_known_by_ids_only = false;  // other data may have the URL of the last backup
 };
 
 // Fails if the backups in the catalog are those of another source. It also removes what the last
