@@ -12,6 +12,9 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace banyan;  // NOLINT: a program of one file
   const Result<deploy::Tree> tree = deploy::read_yaml({reinterpret_cast<const char*>(data), size});
+  if (tree)
+    if (const auto spec = deploy::read_description(*tree, deploy::Platform::kubernetes); !spec)
+      CHECK(!spec.error().text().empty());
   const Result<deploy::Description> description =
       tree ? deploy::read_description(*tree, deploy::Platform::machines)
            : std::unexpected(tree.error());

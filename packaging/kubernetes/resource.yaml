@@ -11,11 +11,16 @@ spec:
   - name: v1
     served: true
     storage: true
-    subresources: {status: {}}
+    subresources:
+      status: {}
+      scale: {specReplicasPath: .spec.copies, statusReplicasPath: .status.copies, labelSelectorPath: .status.selector}
     additionalPrinterColumns:
     - {name: Mode, type: string, jsonPath: .spec.mode}
     - {name: Serving, type: string, jsonPath: '.status.conditions[?(@.type=="Available")].status'}
     - {name: Redundant, type: string, jsonPath: '.status.conditions[?(@.type=="Redundant")].status'}
+    - {name: Primary, type: string, jsonPath: .status.primary, priority: 1}
+    - {name: Version, type: string, jsonPath: .status.version, priority: 1}
+    - {name: Backup, type: date, jsonPath: .status.lastBackup, priority: 1}
     - {name: Status, type: string, jsonPath: .status.message}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
     schema:
@@ -41,6 +46,24 @@ spec:
               message: groupName cannot be changed
             - rule: "!has(self.start) || (has(oldSelf.start) && has(self.start.follow) == has(oldSelf.start.follow))"
               message: start is only for a new resource
+            - rule: "!has(self.start) || !has(self.start.follow) || (self.mode == 'group' && !has(self.start.restore))"
+              message: only a group can follow another Redis, and only without a restore
+            - rule: self.mode == 'group' || !has(self.groupName)
+              message: a cluster has no Sentinels that would use groupName
+            - rule: >-
+                (has(self.storage) && has(self.storage.ephemeral) && self.storage.ephemeral) ==
+                (has(oldSelf.storage) && has(oldSelf.storage.ephemeral) && oldSelf.storage.ephemeral)
+              message: storage.ephemeral cannot be changed
+            - rule: >-
+                !(has(self.storage) && has(self.storage.ephemeral) && self.storage.ephemeral) ||
+                (self.durability == 'async' && !(has(self.hibernate) && self.hibernate))
+              message: "'durability: quorum' and hibernate need volumes"
+            - rule: >-
+                self.mode == 'group' || (has(self.proxies) && self.proxies > 0) || !has(self.services) ||
+                !has(self.services.main) || !has(self.services.main.type) || self.services.main.type == 'ClusterIP'
+              message: outside clients reach a cluster only through proxies
+            - rule: "!has(self.requests) || !has(self.requests.backup) || has(self.backup)"
+              message: requests.backup needs the key backup
             properties:
               mode:
                 description: A group has one primary, and Sentinels. A cluster has several shards.
@@ -55,12 +78,24 @@ spec:
                 default: async
                 x-kubernetes-validations: [{rule: self == oldSelf, message: the durability cannot be changed}]
               shards: {description: The number of shards of a cluster. The default is 3., type: integer, minimum: 1, maximum: 100}
-              copies: {description: "The number of servers in each shard, including its primary.", type: integer, minimum: 1, maximum: 9, default: 3}
+              copies: {description: "The number of servers in each shard, including its primary. A group of one has no Sentinels.", type: integer, minimum: 1, maximum: 9, default: 3}
               proxies: {description: The number of proxies., type: integer, minimum: 0, maximum: 100}
-              memory: {description: "The most data that each server may hold, such as 2Gi.", x-kubernetes-int-or-string: true}
+              memory:
+                description: The most data that each server may hold, such as 1.5Gi.
+                x-kubernetes-int-or-string: true
+                pattern: '^([0-9 ]+([kKmMgG][iI]?[bB]?|[bB])?|[0-9]*[.]?[0-9]+([kMGT]|[KMGT]i|[eE][0-9]+))$'
+                minimum: 1048576
               image: {description: The container image. The default is that of the operator., type: string}
               groupName: {description: The name by which clients ask the Sentinels. The default is NAME.NAMESPACE., type: string}
               paused: {description: The operator reports on a paused resource but changes nothing., type: boolean}
+              hibernate: {description: "Stop all pods, and keep the volumes.", type: boolean}
+              requests:
+                description: Each request is carried out once, when its value has changed.
+                type: object
+                properties:
+                  restart: {description: Any text. All pods are replaced one by one., type: string}
+                  backup: {description: Any text. A full backup is taken., type: string}
+                  switchover: {description: The name of the pod that is to become a primary., type: string}
               allowEviction: {description: "Carry out a change that makes servers evict keys, refuse writes or lose their data.", type: boolean}
               settings:
                 description: Settings of the servers by their names.
@@ -74,7 +109,7 @@ spec:
                 type: object
                 properties:
                   secret: {description: "A Secret with the key password, and a key for each further user.", type: string}
-                  grace: {description: How long a replaced password is still accepted. The default is 1h., type: string}
+                  grace: {description: How long a replaced password is still accepted. The default is 1h., type: string, pattern: &period '^[0-9]{1,5}[smhd]$'}
               tls:
                 type: object
                 required: [secret]
@@ -83,14 +118,25 @@ spec:
               storage:
                 type: object
                 properties:
-                  size: {description: The size of the volume of each server. The default is 1Gi., type: string, pattern: '^[0-9]+([.][0-9]+)?[MGT]i?$'}
-                  className: {description: The storage class of new StatefulSets., type: string}
-              resources:
-                description: The resources of each server. The default is derived from memory.
+                  size:
+                    description: The size of the volume of each server. The default is four times memory, and at least 1Gi.
+                    type: string
+                    pattern: '^[0-9]+([.][0-9]+)?[MGT]i?$'
+                  className: {description: The storage class of new claims., type: string}
+                  ephemeral: {description: "Use no volumes, so that the keys of a server end with its pod.", type: boolean}
+              resources: &resources
+                description: Resource requests and limits. For a server, the default is derived from memory.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
-              pods:
-                description: Additions to all pods.
+                properties:
+                  requests: &quantities
+                    type: object
+                    additionalProperties:
+                      x-kubernetes-preserve-unknown-fields: true
+                      pattern: '^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([numkMGTPE]|[KMGTPE]i|[eE][-+]?[0-9]+)?$'
+                  limits: *quantities
+              pods: &pods
+                description: Additions to the pods.
                 type: object
                 properties:
                   labels: {type: object, additionalProperties: {type: string}}
@@ -102,15 +148,50 @@ spec:
                   topologySpreadConstraints: {type: array, items: {type: object, x-kubernetes-preserve-unknown-fields: true}}
                   imagePullSecrets: {type: array, items: {type: object, properties: {name: {type: string}}}}
                   priorityClassName: {type: string}
+                  serviceAccountName: {type: string}
                   terminationGracePeriodSeconds: {type: integer}
+              roles:
+                description: What differs for the pods of one role.
+                type: object
+                properties:
+                  servers: &role
+                    type: object
+                    properties: {resources: *resources, pods: *pods}
+                  sentinels: *role
+                  proxies: *role
+                  backup: *role
+              services:
+                description: The Services NAME and NAME-read.
+                type: object
+                properties:
+                  main: &service
+                    type: object
+                    properties:
+                      type: {type: string, enum: [ClusterIP, NodePort, LoadBalancer]}
+                      labels: {type: object, additionalProperties: {type: string}}
+                      annotations: {type: object, additionalProperties: {type: string}}
+                      nodePort: {type: integer, minimum: 1, maximum: 65535}
+                      loadBalancerClass: {type: string}
+                      loadBalancerSourceRanges: {type: array, items: {type: string}}
+                      externalTrafficPolicy: {type: string, enum: [Cluster, Local]}
+                  read: *service
+              monitoring:
+                type: object
+                properties:
+                  podMonitor: {description: Create a PodMonitor for the operator of Prometheus., type: boolean}
+                  labels: {description: The labels of the PodMonitor., type: object, additionalProperties: {type: string}}
               backup:
                 description: Full backups on a schedule, and every write between them.
                 type: object
                 required: [to]
+                x-kubernetes-validations:
+                - rule: self.to.startsWith('s3://') != has(self.claim)
+                  message: "'to' is either s3://bucket/prefix, or a folder on a claim"
                 properties:
                   to: {description: "s3://bucket/prefix, or a folder on the claim.", type: string}
                   schedule: {description: The five fields of a crontab., type: string}
-                  keep: {description: "For how long any time stays restorable, such as 14d.", type: string}
+                  keep: {description: "For how long any time stays restorable, such as 14d.", type: string, pattern: *period}
+                  newSource: {description: Continue the backups in this destination although they were taken from other data., type: boolean}
                   claim: {type: string}
                   endpoint: {type: string}
                   region: {type: string}
@@ -123,6 +204,9 @@ spec:
                   restore:
                     type: object
                     required: [from]
+                    x-kubernetes-validations:
+                    - rule: self.from.startsWith('s3://') != has(self.claim)
+                      message: "'from' is either s3://bucket/prefix, or a folder on a claim"
                     properties:
                       from: {description: "s3://bucket/prefix, or a folder on the claim.", type: string}
                       until: {description: "A time such as 2026-05-01T12:00:00Z. The default is the latest.", type: string}
@@ -143,10 +227,24 @@ spec:
               observedGeneration: {type: integer}
               message: {type: string}
               started: {description: Whether the action in spec.start has been carried out or begun., type: boolean}
+              following: {description: Whether a relay follows another Redis., type: boolean}
+              podMonitor: {description: Whether there is a PodMonitor., type: boolean}
+              primary: {description: "The pod of the primary. For a cluster, those of all shards, with commas.", type: string}
+              version: {description: "The version of the servers. During an update there are two, with a comma.", type: string}
+              lastBackup: {description: When the last verified full backup was begun., type: string, format: date-time}
+              copies: {description: "The number of servers that answer, in the shard that has the fewest.", type: integer}
+              selector: {description: The labels of the pods of the servers., type: string}
+              requests:
+                description: The requests that were carried out.
+                type: object
+                properties: {backup: {type: string}, switchover: {type: string}}
               conditions:
                 type: array
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
                 items:
                   type: object
+                  required: [type]
                   properties:
                     type: {type: string}
                     status: {type: string}

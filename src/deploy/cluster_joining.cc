@@ -32,11 +32,26 @@ NextStep meet(const View& view, const Seen& teller) {
                  {{teller.reach, std::move(meetings)}});
 }
 
+// The id of a node without a volume ends with its pod, so there is nothing to wait for, unless a
+// replica is left and the other primaries are enough to elect it.
+NextStep replace_ephemeral_owner(const View& view, const Seen& teller, const ClusterNode& gone) {
+  const Seen* const copy =
+      first_where(view, [&](const Seen& its) { return its.self.primary_id == gone.id; });
+  if (copy == nullptr) return forgetting_of(view, gone.id);
+  const auto owners = std::ranges::count_if(
+      teller.known, [](const ClusterNode& its) { return !its.slots.empty(); });
+  if (std::ssize(members_where(view, owns_slots)) > owners / 2) return std::nullopt;
+  return sending(fmt::format("Making {} replace its lost primary.", copy->name),
+                 {{copy->reach, {{"CLUSTER", "FAILOVER", "TAKEOVER"}}}});
+}
+
 // A primary that is gone is replaced by the cluster's own election.
 NextStep wait_for_owners(const View& view, const Seen& teller) {
   for (const ClusterNode& node : teller.known) {
     if (node.slots.empty() || member_by_id(view, node.id) != nullptr) continue;
     if (NextStep step = wait_for_absent(view)) return step;
+    if (view.description.is_ephemeral && std::ranges::all_of(view.members, &Seen::is_up))
+      if (NextStep step = replace_ephemeral_owner(view, teller, node)) return step;
     if (std::ranges::count(teller.known, node.id, &ClusterNode::primary_id) > 0 || !node.has_failed)
       return make_step(Step::Kind::wait,
                        "Waiting for a replica to replace the primary {} at {}. If the majority of "

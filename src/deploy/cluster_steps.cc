@@ -54,11 +54,7 @@ NextStep forget_cluster_ghosts(const View& view) {
                          "Waiting for the node at {} to stop. It is in the cluster but not in the "
                          "description, and it does not answer as a member.",
                          node.address);
-      std::vector<Wire::Call> calls;
-      for (const Seen* each : members_where(view, &Seen::is_up))
-        if (node_at(*each, node.id) != nullptr && each->self.primary_id != node.id)
-          calls.push_back({each->reach, {{"CLUSTER", "FORGET", node.id}}});
-      return sending(fmt::format("Forgetting the node {}.", node.id), std::move(calls));
+      return forgetting_of(view, node.id);
     }
   return std::nullopt;
 }
@@ -122,6 +118,14 @@ bool has_joined_cluster(const View&, const Seen& member) {
 }
 
 }  // namespace
+
+Step forgetting_of(const View& view, const std::string& id) {
+  std::vector<Wire::Call> calls;
+  for (const Seen* each : members_where(view, &Seen::is_up))
+    if (node_at(*each, id) != nullptr && each->self.primary_id != id)
+      calls.push_back({each->reach, {{"CLUSTER", "FORGET", id}}});
+  return sending(fmt::format("Forgetting the node {}.", id), std::move(calls));
+}
 
 Mode cluster_mode() {
   return {join_cluster, reshape_cluster, hand_over_shard, spread_primaries, has_joined_cluster};

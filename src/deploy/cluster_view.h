@@ -68,6 +68,8 @@ inline bool has_even_slots(const View& view) {
          });
 }
 
+// Makes all members that are up forget the node with this id.
+Step forgetting_of(const View& view, const std::string& id);
 // Gives the servers of a cluster their roles and slots. Returns nothing if they are settled.
 NextStep join_cluster(const View& view);
 

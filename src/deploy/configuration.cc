@@ -99,14 +99,16 @@ std::string url_of(const Description& description, const std::vector<std::string
   const std::string file = percent_encoded(password_file);
   std::vector<std::string> parameters;
   if (!passes_logins_on) parameters.push_back("password-file=" + file);
-  if (!description.is_cluster)
+  if (description.has_sentinels)
     parameters.push_back(
         fmt::format("sentinel-user={}&sentinel-password-file={}", kInternalUser, file));
-  return fmt::format("{}+{}://{}{}{}{}{}", description.tls ? "rediss" : "redis",
-                     description.is_cluster ? "cluster" : "sentinel",
+  return fmt::format("{}{}://{}{}{}{}{}", description.tls ? "rediss" : "redis",
+                     description.is_cluster      ? "+cluster"
+                     : description.has_sentinels ? "+sentinel"
+                                                 : "",
                      passes_logins_on ? "" : fmt::format("{}@", kInternalUser),
                      fmt::join(seeds, ","),
-                     description.is_cluster ? "" : "/" + description.group_name,
+                     description.has_sentinels ? "/" + description.group_name : "",
                      parameters.empty() ? "" : "?", fmt::join(parameters, "&"));
 }
 
@@ -122,7 +124,8 @@ Options proxy_options(const Description& description, const std::string& host,
     options.push_back({"listen", description.tls ? local : address, url});
     if (description.tls) options.push_back({"tls-listen", address});
   }
-  options.push_back({"reads", "prefer-replica"});
+  if (description.is_cluster || description.has_sentinels)
+    options.push_back({"reads", "prefer-replica"});
   options.push_back({"drain", "5000"});
   if (description.tls)
     add_options(options, {{"tls-cert-file", description.tls->certificate_file},
@@ -153,6 +156,7 @@ Options backup_options(const Description& description, const std::string& url) {
                      {"to", backup.store.place},
                      {"schedule", backup.schedule},
                      {"keep", backup.keep}};
+  if (backup.is_new_source) options.push_back({"new-source"});
   add_options(options, store_options(backup.store));
   add_options(options, client_tls_options(description));
   return options;

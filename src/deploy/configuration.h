@@ -25,8 +25,8 @@ std::string described_file(const Description& description, const std::vector<Mem
 Result<> prepare_own_file(Files& files, const std::string& described_path,
                           const std::string& own_path);
 
-// The URL by which a program finds the servers through these seeds: Sentinels of a group, or
-// servers of a cluster. It logs in to Sentinels as the internal user, and to servers as well unless
+// The URL by which a program finds the servers through these seeds: Sentinels if there are any, or
+// else servers. It logs in to Sentinels as the internal user, and to servers as well unless
 // it `passes_logins_on`, as a proxy does.
 std::string url_of(const Description& description, const std::vector<std::string>& seeds,
                    const std::string& password_file, bool passes_logins_on);

@@ -55,6 +55,7 @@ struct Store {
 struct Backup {
   Store store = {};
   std::string schedule = "0 3 * * *", keep = "14d";
+  bool is_new_source = false;  // it may continue backups that were taken from other data
 };
 
 struct Restore {
@@ -66,10 +67,17 @@ struct Follow {
   std::string url = {}, secret = {};
 };
 
+// Each text stands for one request, which is carried out once. An empty one requests nothing.
+struct Requests {
+  std::string restart = {}, backup = {};
+  std::string switchover = {};  // the name of the server that is to become a primary
+};
+
 struct Description {
   std::string name = {}, group_name = {};
   bool is_cluster = false, has_quorum = false;
   int shards = 1, copies = 3, proxies = 0;
+  bool has_sentinels = true;           // false for a cluster and for a single server
   std::int64_t memory = 0;             // bytes of data in each server; 0: derived from its machine
   std::vector<Setting> settings = {};  // with our defaults, sorted by name
   std::vector<User> users = {};        // the first is `default`
@@ -84,11 +92,14 @@ struct Description {
   std::vector<std::vector<std::size_t>> placement = {};
 
   // On Kubernetes.
-  std::string image = {}, storage_size = "1Gi", storage_class = {}, password_secret = {};
+  std::string image = {}, password_secret = {};
+  std::string storage_size = {}, storage_class = {};  // empty: the defaults
+  bool is_ephemeral = false;                          // the files of a pod end with it
   Duration password_grace = 3600s;
   std::optional<Restore> restore = {};
   std::optional<Follow> follow = {};
-  bool is_paused = false;
+  Requests requests = {};
+  bool is_paused = false, is_hibernating = false, has_pod_monitor = false;
   std::int64_t container_bytes = 0;  // the memory limit of a server's pod, if it has one
 };
 

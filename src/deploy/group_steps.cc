@@ -182,10 +182,11 @@ NextStep join_group(const View& view) {
 NextStep hand_over_group(const View& view, const Seen& primary) {
   const Seen& sentinel =
       *first_where(view, [](const Seen& member) { return member.is_sentinel && member.is_wanted; });
-  const Seen& replica =
-      *first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });
+  const Seen* const replica =
+      first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });
+  if (replica == nullptr) return std::nullopt;
   const Result<operations::Plan> plan =
-      operations::plan_promotion(survey_of(view), surveyed_address(view, replica));
+      operations::plan_promotion(survey_of(view), surveyed_address(view, *replica));
   if (!plan)
     return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
                      plan.error().describe());

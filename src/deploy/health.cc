@@ -10,10 +10,12 @@ constexpr UnixMs kNow = 1;  // a view is a single moment
 operations::Survey begin_with_group(const View& view) {
   client::Origin sentinels{.servers = {}, .sentinel_group = view.description.group_name}, servers;
   for (const Seen& member : view.members)
-    if (member.is_sentinel || member.facts.is_replica || !member.facts.replicas.empty())
+    if (member.is_sentinel || member.facts.is_replica || !member.facts.replicas.empty() ||
+        !view.description.has_sentinels)
       if (const auto address = operations::parse_address(surveyed_address(view, member)))
         (member.is_sentinel ? sentinels : servers).servers.push_back(*address);
-  client::Deployment given{.origins = {sentinels}};
+  client::Deployment given;
+  if (view.description.has_sentinels) given.origins.push_back(sentinels);
   if (!servers.servers.empty()) given.origins.push_back(servers);
   return operations::Survey(given);
 }

@@ -50,7 +50,8 @@ std::string overflow_of(const Seen& server, std::int64_t bytes, const MemoryLimi
 }
 
 std::string loss_of_server(const View& view, const Seen& server) {
-  if (server.is_outdated && server.leads() && view.description.copies == 1) {
+  if (server.is_outdated && server.leads() && view.description.copies == 1 &&
+      !view.description.is_ephemeral) {
     const SettingValues values = settings_to_come(view, server);
     if (value_in(values, "appendonly") == "no" && value_in(values, "save").empty())
       return fmt::format(

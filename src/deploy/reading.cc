@@ -8,6 +8,7 @@
 #include "base/take_until.h"
 #include "client/url.h"
 #include "deploy/accounts.h"
+#include "deploy/quantity.h"
 #include "deploy/settings.h"
 #include "options/crontab.h"
 
@@ -56,7 +57,9 @@ Duration read_period(const Keys& keys, Bytes key, std::string& text) {
   return period.value_or(0s);
 }
 
-void read_shape(const Keys& keys, Description& out) {
+bool is_true(const Keys& keys, Bytes key) { return keys.choice(key, {"false", "true"}) == 1; }
+
+void read_shape(const Keys& keys, Platform platform, Description& out) {
   out.is_cluster = keys.choice("mode", {"group", "cluster"}) == 1;
   out.has_quorum = keys.choice("durability", {"async", "quorum"}) == 1;
   out.shards = out.is_cluster ? 3 : 1;
@@ -70,7 +73,8 @@ void read_shape(const Keys& keys, Description& out) {
                 "a cluster needs three shards, because its primaries hold the elections.");
   if (out.is_cluster && !out.group_name.empty())
     keys.refuse("groupName", "a cluster has no Sentinels that would use this name.");
-  if (!out.is_cluster && out.copies < 2)
+  out.has_sentinels = !out.is_cluster && out.copies > 1;
+  if (!out.is_cluster && out.copies < 2 && platform == Platform::machines)
     keys.refuse("copies", "a group needs two copies or more. The primary counts as one.");
   if (out.has_quorum && (out.copies < 3 || out.copies % 2 == 0))
     keys.refuse("copies", "'durability: quorum' needs an odd number of copies, at least 3.");
@@ -85,9 +89,10 @@ void read_memory(const Keys& keys, Description& out) {
   std::erase(plain, ' ');
   if (plain.ends_with("ib")) plain.pop_back();
   if (plain.ends_with('i')) plain.back() = 'b';  // Kubernetes writes Gi for what Redis calls gb
-  out.memory = parse_memory(plain).value_or(0);
+  const double quantity = std::min(parse_quantity(text).value_or(0), 2.0 * kMost);
+  out.memory = parse_memory(plain).value_or(static_cast<std::int64_t>(quantity));
   if (out.memory < kLeast || out.memory > kMost)
-    keys.refuse("memory", fmt::format("'{}' is not an amount such as 512mb or 4Gi.", text));
+    keys.refuse("memory", fmt::format("'{}' is not an amount such as 512mb or 1.5Gi.", text));
 }
 
 void read_users(const Keys& keys, Description& out) {
@@ -216,10 +221,12 @@ Store read_store(const Keys& keys, Bytes place_key, Platform platform) {
 }
 
 void read_backup(const Keys& keys, Platform platform, Description& out) {
-  const auto section =
-      keys.section("backup", with_store_keys({"to", "schedule", "keep"}, platform));
+  Keys::Names names = {"to", "schedule", "keep"};
+  if (platform == Platform::kubernetes) names.emplace_back("newSource");
+  const auto section = keys.section("backup", with_store_keys(names, platform));
   if (!section) return;
   Backup& backup = out.backup.emplace(Backup{.store = read_store(*section, "to", platform)});
+  backup.is_new_source = is_true(*section, "newSource");
   section->text("schedule", backup.schedule);
   if (const auto parsed = options::parse_crontab(backup.schedule); !parsed)
     section->refuse("schedule", parsed.error().describe() + ".");
@@ -249,16 +256,57 @@ void read_start(const Keys& keys, Description& out) {
   if (out.is_cluster) start->refuse("follow", "only a group can follow another Redis.");
 }
 
+void read_storage(const Keys& keys, Description& out) {
+  const auto storage = keys.section("storage", {"size", "className", "ephemeral"});
+  if (!storage) return;
+  storage->text("size", out.storage_size);
+  storage->text("className", out.storage_class);
+  out.is_ephemeral = is_true(*storage, "ephemeral");
+  if (storage->find("size") != nullptr && parse_quantity(out.storage_size).value_or(0) < 1)
+    storage->refuse("size", fmt::format("'{}' is not an amount such as 10Gi.", out.storage_size));
+  if (out.is_ephemeral && out.has_quorum)
+    storage->refuse("ephemeral", "'durability: quorum' needs volumes.");
+  if (out.is_ephemeral && out.is_hibernating)
+    keys.refuse("hibernate", "servers without volumes would lose their keys.");
+}
+
+void read_requests(const Keys& keys, Description& out) {
+  const auto requests = keys.section("requests", {"restart", "backup", "switchover"});
+  if (!requests) return;
+  requests->text("restart", out.requests.restart);
+  requests->text("backup", out.requests.backup);
+  requests->text("switchover", out.requests.switchover);
+}
+
+// The operator passes the values of these keys on to Kubernetes, which checks them.
+void check_passed_keys(const Keys& keys, const Description& description) {
+  const Keys::Names role_names = {"servers", "sentinels", "proxies", "backup"};
+  if (const auto roles = keys.section("roles", role_names))
+    for (const Bytes role : role_names) (void)roles->section(role, {"resources", "pods"});
+  const auto services = keys.section("services", {"main", "read"});
+  if (!services) return;
+  for (const Bytes name : {"main", "read"})
+    if (const auto service = services->section(
+            name, {"type", "labels", "annotations", "nodePort", "loadBalancerClass",
+                   "loadBalancerSourceRanges", "externalTrafficPolicy"});
+        service && service->choice("type", {"ClusterIP", "NodePort", "LoadBalancer"}) != 0 &&
+        description.is_cluster && description.proxies == 0)
+      service->refuse("type",
+                      "outside clients cannot follow redirections, so this needs 'proxies'.");
+}
+
 void read_for_kubernetes(const Keys& keys, Description& out) {
   out.port = out.proxy_port = 6379;
   out.metrics_port = 9121;
   keys.text("image", out.image);
-  out.is_paused = keys.choice("paused", {"false", "true"}) == 1;
-  out.allows_eviction = keys.choice("allowEviction", {"false", "true"}) == 1;
-  if (const auto storage = keys.section("storage", {"size", "className"})) {
-    storage->text("size", out.storage_size);
-    storage->text("className", out.storage_class);
-  }
+  out.is_paused = is_true(keys, "paused");
+  out.is_hibernating = is_true(keys, "hibernate");
+  out.allows_eviction = is_true(keys, "allowEviction");
+  read_storage(keys, out);
+  read_requests(keys, out);
+  check_passed_keys(keys, out);
+  if (const auto monitoring = keys.section("monitoring", {"podMonitor", "labels"}))
+    out.has_pod_monitor = is_true(*monitoring, "podMonitor");
   if (const auto passwords = keys.section("passwords", {"secret", "grace"})) {
     std::string grace = "1h";
     read_name(*passwords, "secret", out.password_secret);
@@ -276,12 +324,13 @@ Result<Description> read_description(const Tree& tree, Platform platform) {
     known.insert(known.end(),
                  {"name", "machines", "port", "sentinelPort", "proxyPort", "metricsPort"});
   else
-    known.insert(known.end(), {"image", "storage", "resources", "pods", "passwords", "start",
-                               "paused", "allowEviction"});
+    known.insert(known.end(),
+                 {"image", "storage", "resources", "pods", "passwords", "start", "paused",
+                  "allowEviction", "hibernate", "roles", "services", "monitoring", "requests"});
   std::optional<Error> error;
   const Keys keys(tree, known, error);
   Description out;
-  read_shape(keys, out);
+  read_shape(keys, platform, out);
   read_memory(keys, out);
   if (platform == Platform::machines) {
     keys.required_text("name", out.name);

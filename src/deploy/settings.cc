@@ -52,7 +52,8 @@ Bytes objection_to(const config::Setting& setting, const Description& descriptio
     if (glob_match(pattern, setting.name) && !setting.name.starts_with("active-defrag")) return why;
   if (description.has_quorum && (setting.name == "appendonly" || setting.name == "appendfsync"))
     return "'durability: quorum' determines this setting.";
-  if (setting.name == "primary-lease" && description.is_cluster) return "a cluster has no leases.";
+  if (setting.name == "primary-lease" && !description.has_sentinels)
+    return description.is_cluster ? "a cluster has no leases." : "a single server has no lease.";
   if (setting.name == "databases" && description.is_cluster) return "use cluster-databases.";
   if (setting.has(config::Flag::sensitive)) return "passwords are not part of a description.";
   return setting.effect == config::Effect::refused ? "Banyan does not support this setting." : "";
@@ -63,10 +64,7 @@ Setting setting_in(const config::Setting& setting, const config::Settings& value
           setting.has(config::Flag::immutable) || setting.has(config::Flag::guarded)};
 }
 
-Result<Setting> make_setting(const config::Setting& setting, std::string value) {
-  if (std::holds_alternative<config::Boolean>(setting.kind) &&
-      (value == "true" || value == "false"))
-    value = value == "true" ? "yes" : "no";
+Result<Setting> parse_setting(const config::Setting& setting, const std::string& value) {
   std::vector<std::string> words = {value};
   if (setting.has(config::Flag::several_words) && !value.empty())
     words = config::split_words(value).value_or(words);
@@ -74,6 +72,13 @@ Result<Setting> make_setting(const config::Setting& setting, std::string value) 
   TRY_DO(config::assign(setting, values, words, nullptr));
   values.process.hz = std::clamp(values.process.hz, config::kHzMin, config::kHzMax);
   return setting_in(setting, values);
+}
+
+// Kubernetes reads an unquoted yes or no as a truth value.
+Result<Setting> make_setting(const config::Setting& setting, const std::string& value) {
+  Result<Setting> made = parse_setting(setting, value);
+  if (made || (value != "true" && value != "false")) return made;
+  return parse_setting(setting, value == "true" ? "yes" : "no");
 }
 
 std::map<Bytes, std::string> defaults_for(const Description& description, Platform platform) {
@@ -88,7 +93,12 @@ std::map<Bytes, std::string> defaults_for(const Description& description, Platfo
   if (description.memory == 0 || platform == Platform::kubernetes)
     defaults["maxmemory-auto"] = "yes";
   if (description.has_quorum) defaults["appendfsync"] = "always";
-  if (!description.has_quorum && !description.is_cluster) defaults["primary-lease"] = "1000";
+  if (!description.has_quorum && description.has_sentinels)
+    defaults["primary-lease"] = default_lease().value;
+  if (description.is_ephemeral) {
+    defaults["appendonly"] = "no";
+    defaults["save"] = "";
+  }
   if (description.tls) defaults["tls-auto-reload-interval"] = "60";
   // The servers of several shards share each machine.
   if (description.is_cluster && platform == Platform::machines) defaults["threads"] = "1";

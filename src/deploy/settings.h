@@ -12,6 +12,8 @@ namespace banyan::deploy {
 std::vector<Setting> read_settings(const Keys& keys, const Description& description,
                                    Platform platform);
 
+// What a group with Sentinels has, unless its description says otherwise.
+inline Setting default_lease() { return {"primary-lease", "1000"}; }
 // The server's default for the setting, or nothing if there is no such setting.
 std::optional<Setting> default_of(Bytes name);
 // The settings that the lines of a configuration file give. Other lines are skipped.

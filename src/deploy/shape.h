@@ -1,4 +1,5 @@
-// What the steps need to know of the two modes, a group and a cluster, and what both modes share.
+// What the steps need to know of a group, a single server and a cluster, and what these modes
+// share.
 //
 // Vocabulary   Members are *settled* if each wanted one is up, has its role, is in step and is
 //              known to the nodes that would promote it. A *ghost* is a server or a Sentinel that
@@ -26,6 +27,7 @@ struct Mode {
   bool (*has_joined)(const View& view, const Seen& member);
 };
 Mode group_mode();
+Mode single_mode();
 Mode cluster_mode();
 
 // Returns the members for which `holds` is true.

@@ -14,7 +14,8 @@ namespace banyan::deploy {
 namespace {
 
 Mode mode_of(const View& view) {
-  return view.description.is_cluster ? cluster_mode() : group_mode();
+  if (view.description.is_cluster) return cluster_mode();
+  return view.description.has_sentinels ? group_mode() : single_mode();
 }
 
 // On plain machines, a member keeps a change only if it writes it to its files. The files of a pod

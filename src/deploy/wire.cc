@@ -8,14 +8,28 @@
 
 namespace banyan::deploy {
 
-void Wire::log_in(std::string password, bool is_encrypted) {
-  access_.login = {.user = std::string(kInternalUser),
-                   .password = std::move(password),
-                   .client_name = "banyan-deploy",
-                   .is_encrypted = is_encrypted};
+void Wire::log_in(std::string password, bool is_encrypted, std::vector<std::string> earlier) {
+  passwords_ = std::move(earlier);
+  passwords_.insert(passwords_.begin(), std::move(password));
+  is_encrypted_ = is_encrypted;
 }
 
 std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
+  std::vector<Replies> replies = call_with(passwords_.front(), calls);
+  for (const std::string& password : std::span(passwords_).subspan(1))
+    for (std::size_t i = 0; i < calls.size(); ++i)
+      if (!replies[i] && is_wrong_password(replies[i].error().text()))
+        replies[i] = std::move(call_with(password, {calls[i]}).front());
+  return replies;
+}
+
+std::vector<Wire::Replies> Wire::call_with(const std::string& password,
+                                           const std::vector<Call>& calls) {
+  const client::Deployment access{.origins = {},
+                                  .login = {.user = std::string(kInternalUser),
+                                            .password = password,
+                                            .client_name = "banyan-deploy",
+                                            .is_encrypted = is_encrypted_}};
   std::vector<Replies> replies(calls.size(), fail(Errc::closed, "the request was not sent"));
   if (calls.empty()) return replies;
   std::optional<operations::Caller> caller;
@@ -26,7 +40,7 @@ std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
                                        caller.reset();  // its connections must end on the loop
                                        done();
                                      });
-    caller.emplace(loop_, access_, [](const auto&) { return false; });
+    caller.emplace(loop_, access, [](const auto&) { return false; });
     for (std::size_t i = 0; i < calls.size(); ++i)
       caller->call(calls[i].address, calls[i].commands, std::move(callbacks[i]));
   });

@@ -12,6 +12,8 @@ namespace banyan::deploy {
 // Runs a piece of work on the loop, and returns when the work has called `done`.
 using Await = std::function<void(std::move_only_function<void(Task done)> work)>;
 
+inline bool is_wrong_password(Bytes error) { return error.contains("WRONGPASS"); }
+
 class Wire {
  public:
   // Its commands are sent in one piece, so a member runs all of them even if the caller is killed.
@@ -23,8 +25,9 @@ class Wire {
 
   Wire(Loop& loop, Await await) : loop_(loop), await_(std::move(await)) {}
 
-  // Makes later calls log in as the internal user.
-  void log_in(std::string password, bool is_encrypted);
+  // Makes later calls log in as the internal user. A call whose password is refused is made again
+  // with each of the `earlier` ones.
+  void log_in(std::string password, bool is_encrypted, std::vector<std::string> earlier = {});
   // Makes all calls at the same time, each on a new connection.
   std::vector<Replies> call(const std::vector<Call>& calls);
   // Makes the calls one after the other, and stops at the first error.
@@ -32,9 +35,12 @@ class Wire {
   void pause(Duration length);
 
  private:
+  std::vector<Replies> call_with(const std::string& password, const std::vector<Call>& calls);
+
   Loop& loop_;
   const Await await_;
-  client::Deployment access_;
+  std::vector<std::string> passwords_ = {""};
+  bool is_encrypted_ = false;
 };
 
 }  // namespace banyan::deploy

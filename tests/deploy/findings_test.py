@@ -31,7 +31,8 @@ def findings_in(text: str) -> set[tuple[str, str]]:
 class Api(BaseHTTPRequestHandler):
     def do_GET(self):
         name = self.path.partition("?")[0].partition("/namespaces/shop/")[2]
-        self.answer(self.server.objects.get(name, {"items": []}))
+        found = self.server.objects.get(name)
+        self.answer(found or {"items": []}, 404 if "/" in name and not found else 200)
 
     def do_PATCH(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -42,8 +43,8 @@ class Api(BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers["Content-Length"]))
         self.answer({})
 
-    def answer(self, body: dict):
-        self.send_response(200)
+    def answer(self, body: dict, status: int = 200):
+        self.send_response(status)
         self.end_headers()
         self.wfile.write(json.dumps(body).encode())
 

@@ -135,10 +135,42 @@ def write_archive(root: Path, name: str, command: list[str], path: Path) -> None
     path.write_bytes(tar_of(files))
 
 
-def operator_text(namespace: str, image: str, domain: str) -> str:
-    text = (SOURCES / "operator.yaml").read_text().partition("\n")[2]
-    return text.replace("@NAMESPACE@", namespace).replace("@IMAGE@", image) \
-        .replace("@DOMAIN@", domain)
+def filled(file: str, words: dict[str, str]) -> str:
+    """A file of packaging/kubernetes without its first line, and with its @WORDS@ replaced."""
+    text = (SOURCES / file).read_text().partition("\n")[2]
+    return re.sub(r"@([A-Z_]+)@", lambda match: words[match[1]], text)
+
+
+def manifest_text(image: str) -> str:
+    words = {"NAMESPACE": "banyan-system", "IMAGE": image, "DOMAIN": "cluster.local", "MANAGED": "",
+             "ROLE": "ClusterRole", "REPLICAS": "1", "PULL_SECRETS": "[]"}
+    namespace = {"apiVersion": "v1", "kind": "Namespace",
+                 "metadata": {"name": words["NAMESPACE"],
+                              "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
+    return "---\n".join([(SOURCES / "resource.yaml").read_text(), json.dumps(namespace) + "\n",
+                         filled("operator.yaml", words), filled("user-roles.yaml", words)])
+
+
+def chart_files(image: str) -> dict[str, str]:
+    """After `helm upgrade --reuse-values`, the values that an earlier chart lacked are absent."""
+    words = {"NAMESPACE": "{{ .Release.Namespace }}", "IMAGE": "{{ .Values.image }}",
+             "DOMAIN": "{{ .Values.clusterDomain }}",
+             "MANAGED": "{{ if .Values.namespaced }}{{ .Release.Namespace }}{{ end }}",
+             "ROLE": "{{ if not .Values.namespaced }}Cluster{{ end }}Role",
+             "REPLICAS": "{{ .Values.replicas | default 1 }}",
+             "PULL_SECRETS": "{{ .Values.imagePullSecrets | default list | toJson }}",
+             "HOOK": "helm.sh/hook: pre-upgrade, "
+                     "helm.sh/hook-delete-policy: 'before-hook-creation,hook-succeeded'"}
+
+    def unless_namespaced(file: str) -> str:
+        return f"{{{{ if not .Values.namespaced }}}}\n{filled(file, words)}{{{{ end }}}}\n"
+    return {"Chart.yaml": f"apiVersion: v2\nname: banyan-operator\nversion: {version()}\n"
+                          "description: The operator of the Banyan data store\n",
+            "values.yaml": filled("values.yaml", {"IMAGE": image}),
+            "crds/resource.yaml": (SOURCES / "resource.yaml").read_text(),
+            "templates/operator.yaml": filled("operator.yaml", words),
+            "templates/user-roles.yaml": unless_namespaced("user-roles.yaml"),
+            "templates/upgrade-hook.yaml": unless_namespaced("upgrade-hook.yaml")}
 
 
 def make(programs: Path, folder: Path, name: str) -> list[Path]:
@@ -149,19 +181,7 @@ def make(programs: Path, folder: Path, name: str) -> list[Path]:
     with tempfile.TemporaryDirectory() as root:
         fill_root(Path(root), programs)
         write_archive(Path(root), name, ["banyan-server"], archive)
-    resource = (SOURCES / "resource.yaml").read_text()
-    namespace = {"apiVersion": "v1", "kind": "Namespace",
-                 "metadata": {"name": "banyan-system",
-                              "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
-    manifest.write_text("---\n".join([resource, json.dumps(namespace) + "\n",
-                                      operator_text("banyan-system", name, "cluster.local")]))
-    texts = {"Chart.yaml": f"apiVersion: v2\nname: banyan-operator\nversion: {version()}\n"
-                           "description: The operator of the Banyan data store\n",
-             "values.yaml": f"image: {name}\nclusterDomain: cluster.local\n",
-             "crds/resource.yaml": resource,
-             "templates/operator.yaml": operator_text("{{ .Release.Namespace }}",
-                                                      "{{ .Values.image }}",
-                                                      "{{ .Values.clusterDomain }}")}
-    chart.write_bytes(gzip.compress(tar_of({f"banyan-operator/{file}": text.encode()
-                                            for file, text in texts.items()}), mtime=0))
+    manifest.write_text(manifest_text(name))
+    files = {f"banyan-operator/{file}": text.encode() for file, text in chart_files(name).items()}
+    chart.write_bytes(gzip.compress(tar_of(files), mtime=0))
     return paths

@@ -1,5 +1,7 @@
 #include "programs/operator/command_line.h"
 
+#include <algorithm>
+
 #include "options/parse.h"
 
 namespace banyan::kubernetes {
@@ -22,9 +24,28 @@ options::Section resource_options(CommandLine& told) {
                .set = options::store(told.space)},
               {.name = "--resource",
                .value = "NAME",
-               .help = "Manage only this resource of that namespace, and exit when it is gone. "
-                       "Without this option, the operator starts such a process for each resource.",
+               .help = "Manage only this resource of that namespace, and exit when it is gone.",
                .set = options::store(told.resource)},
+          }};
+}
+
+options::Section running_options(CommandLine& told) {
+  return {.title = "The operator itself",
+          .options = {
+              {.name = "--lease",
+               .value = "NAMESPACE/NAME",
+               .help = "Act only while holding this Lease, so that several operators can run.",
+               .set = options::store(told.lease)},
+              {.name = "--metrics",
+               .value = "ADDRESS",
+               .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
+                       "address, which is PORT or HOST:PORT.",
+               .set = options::store_address(told.metrics)},
+              {.name = "--apply-definition",
+               .value = "FILE",
+               .help = "Only update the definition of the kind Banyan from this file, and exit. "
+                       "The Helm chart does this before an upgrade.",
+               .set = options::store(told.definition_file)},
           }};
 }
 
@@ -47,16 +68,16 @@ options::Section api_options(CommandLine& told) {
 }
 
 options::Program declare_operator(CommandLine& told) {
-  return {
-      .name = "banyan-operator",
-      .summary = "run groups and clusters on Kubernetes",
-      .version = options::version_of("operator"),
-      .forms = {"banyan-operator [OPTION...]"},
-      .description =
-          "The operator creates and changes the servers that the resources of the "
-          "kind Banyan describe. /usr/share/doc/banyan/kubernetes.md explains how to "
-          "install and use it.",
-      .table = {resource_options(told), api_options(told), options::general_options(told.request)}};
+  return {.name = "banyan-operator",
+          .summary = "run groups and clusters on Kubernetes",
+          .version = options::version_of("operator"),
+          .forms = {"banyan-operator [OPTION...]"},
+          .description =
+              "The operator creates and changes the servers that the resources of the "
+              "kind Banyan describe. /usr/share/doc/banyan/kubernetes.md explains how to "
+              "install and use it.",
+          .table = {resource_options(told), running_options(told), api_options(told),
+                    options::general_options(told.request)}};
 }
 
 }  // namespace
@@ -67,6 +88,9 @@ Result<CommandLine> parse_command_line(options::Words words) {
   CommandLine told;
   TRY_DO(options::parse(declare_operator(told).table, words));
   if (!told.resource.empty() && told.space.empty()) return fail("--resource needs --namespace");
+  if (!told.lease.empty() && (std::ranges::count(told.lease, '/') != 1 ||
+                              told.lease.starts_with('/') || told.lease.ends_with('/')))
+    return fail("--lease needs a namespace and a name, as in banyan-system/banyan-operator");
   return told;
 }
 

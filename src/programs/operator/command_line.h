@@ -4,6 +4,7 @@
 // Failure   The error says what is wrong with the arguments.
 #pragma once
 
+#include "options/address.h"
 #include "options/table.h"
 
 namespace banyan::kubernetes {
@@ -12,6 +13,9 @@ struct CommandLine {
   options::Request request = options::Request::run;
   std::string image = {}, cluster_domain = "cluster.local";
   std::string space = {}, resource = {};
+  std::string lease = {};  // namespace and name
+  std::optional<Address> metrics = {};
+  std::string definition_file = {};
   std::string server = "https://kubernetes.default.svc";
   std::string token_file = "/var/run/secrets/kubernetes.io/serviceaccount/token";
   std::string ca_file = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";

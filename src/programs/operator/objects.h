@@ -1,31 +1,36 @@
 // The objects that a resource needs, as they are sent to the API server.
 //
-// Invariants   Each object carries the digest of its JSON, so that an object which is as wanted is
-//              not written again, whatever defaults the API server has added to it.
+// Invariants   Each object carries the digest of its JSON, so that it is also written again when a
+//              field is no longer wanted.
 // Threads      None; pure functions.
 #pragma once
 
+#include "programs/operator/inventory.h"
 #include "programs/operator/pods.h"
 
 namespace banyan::kubernetes {
 
-struct Wanted {
-  const Kind* kind;
-  std::string name, digest, json;
+inline constexpr Bytes kRoleLabel = "banyan.example.org/role";
+// On a set: the number of its members, which `kubectl scale` does not change, and the uid of the
+// claim of a member that the operator has just removed.
+inline constexpr Bytes kMembersAnnotation = "banyan.example.org/members";
+inline constexpr Bytes kReleasedAnnotation = "banyan.example.org/released-claim";
+
+// What the claims of a set ask for when they are created.
+struct ClaimTemplate {
+  std::string size, storage_class;
 };
 
-// The parts of the object other than its kind and its metadata are in `members`.
-Wanted wanted(const Resource& resource, const Kind& kind, const std::string& name,
-              const Texts& labels, json::Members members, Texts annotations = {});
-
-// The claims of a StatefulSet cannot be changed, so those of `present` stay if it is not null.
-Wanted stateful_set(const Resource& resource, const Set& set, Bytes password,
-                    const Object* present);
-// What the members need beside their sets: their files, their names and their disruption budgets.
-std::vector<Wanted> objects_for_members(const Resource& resource, const std::vector<Set>& sets);
-// The Services for applications, the proxies, and the backup program.
-std::vector<Wanted> objects_for_clients(const Resource& resource, Bytes password);
-// What brings the first data: a Job that restores, or a relay that follows another Redis.
-std::optional<Wanted> object_for_start(const Resource& resource, Bytes password);
+// `claim` is absent for a resource without volumes.
+Wanted stateful_set(const Resource& resource, const Set& set,
+                    const std::optional<ClaimTemplate>& claim);
+Wanted described_files(const Resource& resource, const std::vector<Set>& sets);
+std::vector<Wanted> budgets(const Resource& resource, const std::vector<Set>& sets);
+// The Services by which our own programs find the members.
+std::vector<Wanted> services_for_members(const Resource& resource);
+std::vector<Wanted> services_for_clients(const Resource& resource, bool lead_to_proxies);
+Wanted deployment(const Resource& resource, Bytes part, int replicas, const PodTemplate& pod);
+Wanted job(const Resource& resource, Bytes part, const PodTemplate& pod);
+Wanted pod_monitor(const Resource& resource);
 
 }  // namespace banyan::kubernetes

@@ -23,12 +23,13 @@ struct Mount {
 
 // What differs between our pods.
 struct Pod {
+  Bytes role = {};
   Texts labels = {};
   std::vector<std::string> command = {};
   std::vector<Mount> mounts = {};
   std::vector<Fragment> variables = {};
   std::string variables_secret = {};  // all its keys become variables
-  Fragment resources{object({})};
+  Fragment affinity = {};             // null: it prefers to be apart from its like
   Bytes readiness_page = {};
   bool has_pages = true;
   bool is_job = false;
@@ -41,8 +42,12 @@ Mount secret_mount(const std::string& name, Bytes path, const std::string& secre
           Fragment(object({{"name", name}, {"secret", object({{"secretName", secret}})}}))};
 }
 
-Pod pod_of(const Resource& resource, Texts labels, Bytes password) {
-  Pod pod{.labels = std::move(labels), .start_only = std::string(password)};
+Mount scratch_mount(const std::string& name, Bytes path) {
+  return {name, std::string(path), Fragment(object({{"name", name}, {"emptyDir", object({})}}))};
+}
+
+Pod pod_of(const Resource& resource, Bytes role, Texts labels) {
+  Pod pod{.role = role, .labels = std::move(labels), .start_only = resource.start_only};
   pod.mounts.push_back(secret_mount("internal", kInternalFolder, resource.name_for("internal")));
   if (const auto& tls = resource.description.tls)
     pod.mounts.push_back(secret_mount("tls", kTlsFolder, tls->secret));
@@ -63,8 +68,7 @@ void add_metrics(Pod& pod, const Resource& resource) {
 // Returns the store with the paths at which the pod finds it.
 deploy::Store mount_store(Pod& pod, deploy::Store store) {
   pod.variables_secret = store.secret;
-  pod.mounts.push_back(
-      {"scratch", "/var/tmp", Fragment(object({{"name", "scratch"}, {"emptyDir", object({})}}))});
+  pod.mounts.push_back(scratch_mount("scratch", "/var/tmp"));
   if (!store.key_secret.empty()) {
     pod.mounts.push_back(secret_mount("key", "/etc/banyan/backup", store.key_secret));
     store.key_file = "/etc/banyan/backup/key";
@@ -86,6 +90,21 @@ Fragment probe_of(const Resource& resource, Bytes page, int period_s, int failur
               {"failureThreshold", failures}}));
 }
 
+// Whoever gives resources to the servers may have a quota, under which every pod needs requests.
+Fragment resources_of(const Resource& resource, Bytes role) {
+  if (const Object& given = resource.given_resources(role); !given.is_null())
+    return fragment_of(given);
+  const std::int64_t megabytes = resource.description.container_bytes >> 20;
+  if (role == "servers" && megabytes != 0) {
+    const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes)}}));
+    return Fragment(object({{"requests", amount}, {"limits", amount}}));
+  }
+  if (resource.given_resources("servers").is_null()) return Fragment(object({}));
+  const bool is_small = role == "sentinels";
+  return Fragment(object({{"requests", object({{"cpu", is_small ? "10m" : "50m"},
+                                               {"memory", is_small ? "32Mi" : "64Mi"}})}}));
+}
+
 void write_container(json::Writer& out, const Resource& resource, const Pod& pod) {
   out.begin_object();
   out.members(
@@ -93,7 +112,7 @@ void write_container(json::Writer& out, const Resource& resource, const Pod& pod
        {"image", resource.description.image},
        {"command", pod.command},
        {"env", pod.variables},
-       {"resources", pod.resources},
+       {"resources", resources_of(resource, pod.role)},
        {"terminationMessagePolicy", "FallbackToLogsOnError"},
        {"volumeMounts", json::list(pod.mounts,
                                    [](json::Writer& list, const Mount& mount) {
@@ -133,7 +152,11 @@ Fragment spreading_of(const Pod& pod) {
                                                   term(50, "topology.kubernetes.io/zone")})}})}}));
 }
 
-// The keys of `pods` in the resource take the place of ours.
+std::array<const Object*, 2> given_for(const Resource& resource, const Pod& pod) {
+  return {&at(resource.spec, "pods"), &at(at(resource.spec, "roles", pod.role), "pods")};
+}
+
+// The keys of `pods` take the place of ours, and those of the pod's role the place of both.
 Fragment spec_of(const Resource& resource, const Pod& pod) {
   std::vector<Fragment> volumes;
   for (const Mount& mount : pod.mounts)
@@ -150,33 +173,29 @@ Fragment spec_of(const Resource& resource, const Pod& pod) {
                         {"fsGroup", kUser},
                         {"fsGroupChangePolicy", "OnRootMismatch"},
                         {"seccompProfile", object({{"type", "RuntimeDefault"}})}}))}};
-  const std::vector<Object>& given = at(resource.object, "spec.pods").items;
-  for (std::size_t i = 0; i + 1 < given.size(); i += 2)
-    if (given[i].text != "labels" && given[i].text != "annotations")
-      fields[given[i].text] = fragment_of(given[i + 1]);
+  for (const Object* given : given_for(resource, pod))
+    for (std::size_t i = 0; i + 1 < given->items.size(); i += 2)
+      if (const std::string& key = given->items[i].text; key != "labels" && key != "annotations")
+        fields[key] = fragment_of(given->items[i + 1]);
+  if (pod.affinity != Fragment()) fields["affinity"] = pod.affinity;
   fields["restartPolicy"] = Fragment(pod.is_job ? "Never" : "Always");
   fields["volumes"] = Fragment(volumes);
   fields["containers"] =
       Fragment(array({[&](json::Writer& out) { write_container(out, resource, pod); }}));
-  return Fragment([&](json::Writer& out) {
-    out.begin_object();
-    for (const auto& [name, value] : fields) out.member(name, value);
-    out.end_object();
-  });
+  return fragment_of(fields);
 }
 
-Texts with_given(const Resource& resource, Bytes key, Texts texts) {
-  const std::vector<Object>& given = at(resource.object, "spec.pods", key).items;
-  for (std::size_t i = 0; i + 1 < given.size(); i += 2)
-    texts.emplace(given[i].text, given[i + 1].text);
+Texts with_given(const Resource& resource, const Pod& pod, Bytes key, Texts texts) {
+  const auto [for_all, for_role] = given_for(resource, pod);
+  for (const Object* given : {for_role, for_all}) texts.merge(texts_of(at(*given, key)));
   return texts;
 }
 
 PodTemplate template_of(const Resource& resource, const Pod& pod) {
   const Fragment spec = spec_of(resource, pod);
-  Texts labels = with_given(resource, "labels", pod.labels);
+  Texts labels = with_given(resource, pod, "labels", pod.labels);
   labels.emplace("app.kubernetes.io/name", "banyan");
-  Texts annotations = with_given(resource, "annotations", {});
+  Texts annotations = with_given(resource, pod, "annotations", {});
   const std::string digest =
       users::sha256_hex(json::write(array({spec, fragment_of(labels), fragment_of(annotations),
                                            json::bytes(pod.start_only)})))
@@ -188,19 +207,14 @@ PodTemplate template_of(const Resource& resource, const Pod& pod) {
           digest};
 }
 
-Fragment resources_of_server(const Resource& resource) {
-  if (const Object& given = at(resource.object, "spec.resources"); !given.is_null())
-    return fragment_of(given);
-  const std::int64_t megabytes = resource.description.container_bytes >> 20;
-  if (megabytes == 0) return Fragment(object({}));
-  const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes)}}));
-  return Fragment(object({{"requests", amount}, {"limits", amount}}));
+bool is_same_place(const deploy::Store& a, const deploy::Store& b) {
+  return std::tie(a.place, a.claim, a.endpoint) == std::tie(b.place, b.claim, b.endpoint);
 }
 
 }  // namespace
 
-PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password) {
-  Pod pod = pod_of(resource, resource.selector(set), password);
+PodTemplate member_pod(const Resource& resource, const Set& set) {
+  Pod pod = pod_of(resource, set.is_of_sentinels ? "sentinels" : "servers", resource.selector(set));
   pod.command = {"banyan-deploy",
                  "prepare",
                  fmt::format("{}/$(POD_NAME)", kConfigFolder),
@@ -210,21 +224,21 @@ PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password)
   pod.variables.emplace_back(
       object({{"name", "POD_NAME"},
               {"valueFrom", object({{"fieldRef", object({{"fieldPath", "metadata.name"}})}})}}));
-  pod.mounts.push_back({"data", std::string(kDataFolder)});
+  pod.mounts.push_back(resource.description.is_ephemeral ? scratch_mount("data", kDataFolder)
+                                                         : Mount{"data", std::string(kDataFolder)});
   pod.mounts.push_back(
       {"described", std::string(kConfigFolder),
        Fragment(object({{"name", "described"},
                         {"configMap", object({{"name", resource.name_for("described")}})}}))});
   pod.readiness_page = "/health";
   if (set.is_of_sentinels) return template_of(resource, pod);
-  pod.resources = resources_of_server(resource);
   for (const deploy::Setting& setting : resource.description.settings)
     if (setting.is_start_only) pod.start_only += deploy::line_of(setting);
   return template_of(resource, pod);
 }
 
-PodTemplate proxy_pod(const Resource& resource, Bytes password) {
-  Pod pod = pod_of(resource, resource.selector("proxy"), password);
+PodTemplate proxy_pod(const Resource& resource) {
+  Pod pod = pod_of(resource, "proxies", resource.selector("proxy"));
   pod.command = {"banyan-proxy"};
   add_arguments(pod, deploy::proxy_options(resource.description, "0.0.0.0", resource.url(true)));
   add_metrics(pod, resource);
@@ -234,9 +248,13 @@ PodTemplate proxy_pod(const Resource& resource, Bytes password) {
   return template_of(resource, pod);
 }
 
-PodTemplate backup_pod(const Resource& resource, Bytes password) {
-  Pod pod = pod_of(resource, resource.selector("backup"), password);
+// A resource that is created again has the URL of its predecessor, with or without its data. The
+// rule is a variable and no option, because the resource may name an earlier image.
+PodTemplate backup_pod(const Resource& resource) {
+  Pod pod = pod_of(resource, "backup", resource.selector("backup"));
   deploy::Description description = resource.description;
+  if (!description.restore || !is_same_place(description.restore->store, description.backup->store))
+    pod.variables.emplace_back(object({{"name", "BANYAN_BACKUP_IDS_ONLY"}, {"value", "yes"}}));
   description.backup->store = mount_store(pod, description.backup->store);
   pod.command = {"banyan-backup", "run"};
   add_arguments(pod, deploy::backup_options(description, resource.url(false)));
@@ -245,9 +263,28 @@ PodTemplate backup_pod(const Resource& resource, Bytes password) {
   return template_of(resource, pod);
 }
 
-PodTemplate relay_pod(const Resource& resource, Bytes password) {
+// A claim may be usable on only one node at a time, which is that of the backup program.
+PodTemplate backup_request_pod(const Resource& resource) {
+  Pod pod = pod_of(resource, "backup", resource.selector("backup-request"));
+  const deploy::Store store = mount_store(pod, resource.description.backup->store);
+  pod.command = {"banyan-backup", "request", store.place};
+  add_arguments(pod, deploy::store_options(store));
+  const Fragment term(object(
+      {{"topologyKey", "kubernetes.io/hostname"},
+       {"labelSelector", object({{"matchLabels", fragment_of(resource.selector("backup"))}})}}));
+  if (!store.claim.empty())
+    pod.affinity = Fragment(
+        object({{"podAffinity",
+                 object({{"requiredDuringSchedulingIgnoredDuringExecution", array({term})}})}}));
+  pod.has_pages = false;
+  pod.is_job = true;
+  pod.start_only = resource.description.requests.backup;
+  return template_of(resource, pod);
+}
+
+PodTemplate relay_pod(const Resource& resource) {
   const deploy::Follow& follow = *resource.description.follow;
-  Pod pod = pod_of(resource, resource.selector("follow"), password);
+  Pod pod = pod_of(resource, "backup", resource.selector("follow"));
   std::string source = follow.url;
   if (!follow.secret.empty()) {
     pod.mounts.push_back(secret_mount("source", "/etc/banyan/source", follow.secret));
@@ -263,7 +300,7 @@ PodTemplate relay_pod(const Resource& resource, Bytes password) {
 // A second attempt finds the keys of the first, and replaces them.
 PodTemplate restore_pod(const Resource& resource) {
   const deploy::Restore& restore = *resource.description.restore;
-  Pod pod = pod_of(resource, resource.selector("restore"), "");
+  Pod pod = pod_of(resource, "backup", resource.selector("restore"));
   const deploy::Store store = mount_store(pod, restore.store);
   pod.command = {"banyan-restore", store.place, "--into", resource.url(false), "--replace"};
   if (!restore.until.empty()) add_arguments(pod, {{"until", restore.until}});

@@ -12,11 +12,11 @@ struct PodTemplate {
   std::string digest;  // a pod with another one has to be restarted
 };
 
-// `password` is the internal one. A program reads it when it starts, so it counts for the digest.
-PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password);
-PodTemplate proxy_pod(const Resource& resource, Bytes password);
-PodTemplate backup_pod(const Resource& resource, Bytes password);
-PodTemplate relay_pod(const Resource& resource, Bytes password);
+PodTemplate member_pod(const Resource& resource, const Set& set);
+PodTemplate proxy_pod(const Resource& resource);
+PodTemplate backup_pod(const Resource& resource);
+PodTemplate backup_request_pod(const Resource& resource);
+PodTemplate relay_pod(const Resource& resource);
 PodTemplate restore_pod(const Resource& resource);
 
 }  // namespace banyan::kubernetes

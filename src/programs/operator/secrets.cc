@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/base64.h"
 #include "base/number.h"
 #include "base/password_file.h"
@@ -11,52 +13,6 @@ namespace banyan::kubernetes {
 namespace {
 
 constexpr std::size_t kPasswordDigits = 48;
-
-// The resource version makes the write fail if the Secret has changed since it was read.
-Result<> write_secret(const Api& api, const Object& present, const json::Fragment& metadata,
-                      const Texts& plain) {
-  Texts texts;
-  for (const auto& [key, text] : plain) texts[key] = to_base64(text);
-  if (present.is_null())
-    return api.create(kSecret, json::write_object({{"apiVersion", kSecret.version},
-                                                   {"kind", kSecret.name},
-                                                   {"metadata", metadata},
-                                                   {"data", fragment_of(texts)}}));
-  const std::string& version = at(present, "metadata.resourceVersion").text;
-  return api.patch(kSecret, name_of(present),
-                   json::write_object({{"metadata", json::object({{"resourceVersion", version}})},
-                                       {"data", fragment_of(texts)}}));
-}
-
-// The generated Secret has no owner, so that it outlives the resource as the volumes do.
-Result<deploy::HashesByUser> read_users_secret(
-    Env& env, const Api& api, const Resource& resource,
-    const std::function<void(const std::string&)>& on_write) {
-  const deploy::Description& description = resource.description;
-  const bool is_given = !description.password_secret.empty();
-  const std::string name = is_given ? description.password_secret : resource.name_for("passwords");
-  TRY(const Object secret, api.get(kSecret, name));
-  if (secret.is_null() && is_given) return fail(fmt::format("There is no Secret {}.", name));
-  const bool is_ours =
-      !is_given && !description.is_paused &&
-      (secret.is_null() || at(secret, "metadata.labels", kResourceLabel).text == resource.name());
-  Texts texts = texts_in(secret), generated;
-  deploy::HashesByUser hashes;
-  for (const deploy::User& user : description.users) {
-    const std::string key = user.name == "default" ? std::string(kPasswordKey) : user.name;
-    if (is_ours && !texts.contains(key))
-      texts[key] = generated[key] = random_hex(env, kPasswordDigits);
-    hashes[user.name] = deploy::hashes_of(split_passwords(texts[key]));
-    if (hashes[user.name].empty())
-      return fail(fmt::format("The Secret {} has no password under the key {}.", name, key));
-  }
-  if (generated.empty()) return hashes;
-  const json::Fragment metadata(
-      json::object({{"name", name}, {"labels", fragment_of(resource.selector(""))}}));
-  TRY_DO(write_secret(api, secret, metadata, generated));
-  on_write(name);
-  return hashes;
-}
 
 // Adds the hashes that the ACL file had and that are still in their grace time. Returns the list
 // of these, which has a line with the user, the hash and the time of retirement for each.
@@ -79,40 +35,148 @@ std::string add_retired(deploy::HashesByUser& hashes, Texts stored, UnixMs now, 
   return list;
 }
 
+// Returns nothing if the ACL file lacks a user of the description.
+std::optional<deploy::HashesByUser> hashes_in(Bytes file, const deploy::Description& description) {
+  deploy::HashesByUser stored = deploy::read_hashes(file), hashes;
+  for (const deploy::User& user : description.users) {
+    std::erase_if(hashes[user.name] = stored[user.name], deploy::is_mark);
+    if (hashes[user.name].empty()) return std::nullopt;
+  }
+  return hashes;
+}
+
 }  // namespace
 
 Texts texts_in(const Object& secret) {
-  Texts texts;
-  const std::vector<Object>& items = at(secret, "data").items;
-  for (std::size_t i = 0; i + 1 < items.size(); i += 2)
-    texts[items[i].text] = from_base64(items[i + 1].text);
+  Texts texts = texts_of(at(secret, "data"));
+  for (auto& [key, text] : texts) text = from_base64(text);
   return texts;
 }
 
-Result<Passwords> keep_passwords(Env& env, const Api& api, const Resource& resource,
-                                 const std::function<void(const std::string&)>& on_write) {
-  const deploy::Description& description = resource.description;
-  const std::string name = resource.name_for("internal");
-  Passwords passwords;
-  TRY(passwords.hashes, read_users_secret(env, api, resource, on_write));
-  TRY(const Object secret, api.get(kSecret, name));
-  if (!secret.is_null() && !resource.owns(secret))
-    return fail(fmt::format("The Secret {} exists, and does not belong to this resource.", name));
-  const Texts stored = texts_in(secret);
-  Texts texts = stored;
-  std::string& internal = texts[std::string(kPasswordKey)];
-  if (split_passwords(internal).empty()) internal = random_hex(env, kPasswordDigits);
-  passwords.internal = split_passwords(internal).front();
-  texts["retired"] =
-      add_retired(passwords.hashes, stored, env.unix_ms(), description.password_grace);
-  passwords.hashes[std::string(deploy::kInternalUser)] =
-      deploy::hashes_of(split_passwords(internal));
-  texts["servers.acl"] = acl_file_of(deploy::accounts_of(description, passwords.hashes, false));
-  texts["sentinels.acl"] = acl_file_of(deploy::accounts_of(description, passwords.hashes, true));
-  if (texts == stored || description.is_paused) return passwords;
-  TRY_DO(write_secret(api, secret, resource.metadata(name, {}), texts));
-  on_write(name);
-  return passwords;
+Result<> Secrets::read() {
+  for (const auto& [secret, suffix] :
+       {std::pair(&internal_secret_, "internal"), {&record_secret_, "operator"}}) {
+    TRY(*secret, api_.get(kSecret, owner_.name_for(suffix)));
+    TRY_DO(owner_.check_usable(kSecret, *secret));
+  }
+  record_ = Record::read(texts_in(record_secret_));
+  internal_ = texts_in(internal_secret_);
+  if (std::string& lines = internal_[std::string(kPasswordKey)]; split_passwords(lines).empty())
+    lines =
+        record_.passwords.empty() ? random_hex(env_, kPasswordDigits) : record_.passwords.back();
+  return {};
+}
+
+// The resource version makes the write fail if the Secret has changed since it was read.
+Result<Object> Secrets::write(const Object& present, const std::string& name,
+                              const json::Fragment& metadata, const Texts& plain) const {
+  Texts texts;
+  for (const auto& [key, text] : plain) texts[key] = to_base64(text);
+  const std::string& version = at(present, "metadata.resourceVersion").text;
+  Result<Object> written =
+      present.is_null()
+          ? api_.create(kSecret, json::write_object({{"apiVersion", kSecret.version},
+                                                     {"kind", kSecret.name},
+                                                     {"metadata", metadata},
+                                                     {"data", fragment_of(texts)}}))
+          : api_.patch(
+                kSecret, name,
+                json::write_object({{"metadata", json::object({{"resourceVersion", version}})},
+                                    {"data", fragment_of(texts)}}));
+  if (written) log_(fmt::format("Wrote the Secret {}.", name));
+  return written;
+}
+
+Result<bool> Secrets::keep_own(Object& present, const std::string& name, const Texts& texts) {
+  if (is_paused_) return false;
+  if (!present.is_null() && !owner_.owns(present)) {
+    TRY(present, api_.patch(kSecret, name, owner_.adoption_of(present)));
+    log_(fmt::format("Changed the owner of the Secret {}.", name));
+  }
+  if (Texts stored = texts_in(present);
+      std::ranges::all_of(texts, [&](const auto& its) { return stored[its.first] == its.second; }))
+    return false;
+  TRY(present, write(present, name, owner_.metadata(name, {}), texts));
+  return true;
+}
+
+// The generated Secret has no owner, so that it outlives the resource as the volumes do.
+Result<deploy::HashesByUser> Secrets::read_users(const deploy::Description& description) {
+  const bool is_given = !description.password_secret.empty();
+  const std::string name = is_given ? description.password_secret : owner_.name_for("passwords");
+  TRY(const Object secret, api_.get(kSecret, name));
+  if (secret.is_null() && is_given) return fail(fmt::format("There is no Secret {}.", name));
+  const bool is_ours =
+      !is_given && !is_paused_ &&
+      (secret.is_null() || at(secret, "metadata.labels", kResourceLabel).text == owner_.name());
+  Texts texts = texts_in(secret), generated;
+  deploy::HashesByUser hashes;
+  for (const deploy::User& user : description.users) {
+    const std::string key = user.name == "default" ? std::string(kPasswordKey) : user.name;
+    if (is_ours && !texts.contains(key))
+      texts[key] = generated[key] = random_hex(env_, kPasswordDigits);
+    hashes[user.name] = deploy::hashes_of(split_passwords(texts[key]));
+    if (hashes[user.name].empty())
+      return fail(fmt::format("The Secret {} has no password under the key {}.", name, key));
+  }
+  if (generated.empty()) return hashes;
+  const json::Fragment metadata(
+      json::object({{"name", name}, {"labels", fragment_of(owner_.selector(""))}}));
+  TRY_DO(write(secret, name, metadata, generated));
+  return hashes;
+}
+
+Result<std::string> Secrets::read_authority(const std::string& name) const {
+  TRY(const Object secret, api_.get(kSecret, name));
+  if (secret.is_null()) return fail(fmt::format("There is no Secret {}.", name));
+  Texts texts = texts_in(secret);
+  for (const char* key : {"tls.crt", "tls.key", "ca.crt"})
+    if (texts[key].empty()) return fail(fmt::format("The Secret {} has no key {}.", name, key));
+  if (!texts["ca.crt"].contains("-----BEGIN CERTIFICATE-----"))
+    return fail(fmt::format("The key ca.crt of the Secret {} is not a PEM certificate.", name));
+  return fmt::format("{}\n", trim(texts["ca.crt"]));
+}
+
+Result<Goal> Secrets::read_goal(Resource resource, bool may_fall_back) {
+  Goal goal{std::move(resource), split_passwords(internal_[std::string(kPasswordKey)]).front()};
+  const deploy::Description& description = goal.resource.description;
+  const auto falls_back = [&](const Error& error) { return may_fall_back && !is_passing(error); };
+  if (description.tls) {
+    Result<std::string> authority = read_authority(description.tls->secret);
+    if (!authority && falls_back(authority.error())) authority = record_.authority;
+    TRY(goal.authority, std::move(authority));
+    // No pod could start with an earlier Secret that is gone.
+    if (!record_.tls_secret.empty() && record_.tls_secret != description.tls->secret)
+      if (const auto earlier = read_authority(record_.tls_secret);
+          !earlier && !is_passing(earlier.error()))
+        record_.tls_secret.clear();
+  }
+  Result<deploy::HashesByUser> hashes = read_users(description);
+  if (!hashes && falls_back(hashes.error()))
+    if (auto stored = hashes_in(internal_["servers.acl"], description)) hashes = *std::move(stored);
+  TRY(hashes_, std::move(hashes));
+  return goal;
+}
+
+Result<> Secrets::begin(const Goal& goal, int servers) {
+  const deploy::Description& description = goal.resource.description;
+  record_.begin(goal, servers);
+  internal_["retired"] =
+      add_retired(hashes_, internal_, env_.unix_ms(), description.password_grace);
+  deploy::Hashes& own = hashes_[std::string(deploy::kInternalUser)];
+  own = deploy::hashes_of(split_passwords(internal_[std::string(kPasswordKey)]));
+  own.merge(deploy::hashes_of(record_.passwords));
+  internal_["servers.acl"] = acl_file_of(deploy::accounts_of(description, hashes_, false));
+  internal_["sentinels.acl"] = acl_file_of(deploy::accounts_of(description, hashes_, true));
+  if (description.tls) internal_[std::string(kAuthorityKey)] = record_.authorities;
+  TRY_DO(keep_own(record_secret_, owner_.name_for("operator"), record_.texts()));
+  TRY_DO(keep_own(internal_secret_, owner_.name_for("internal"), internal_));
+  return {};
+}
+
+Result<bool> Secrets::advance(const Goal& goal) {
+  record_.advance(goal);
+  return keep_own(record_secret_, owner_.name_for("operator"), record_.texts());
 }
 
 }  // namespace banyan::kubernetes

@@ -1,8 +1,12 @@
 #include "programs/operator/status.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <ranges>
+
+#include "deploy/cluster_view.h"
+#include "resp/info_text.h"
 
 namespace banyan::kubernetes {
 namespace {
@@ -14,12 +18,10 @@ struct Condition {
   std::string message;
 };
 
-std::string timestamp_of(UnixMs time) {
-  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(static_cast<std::time_t>(time / 1000)));
-}
-
-Bytes reason_of(StepKind kind) {
-  return kind == StepKind::done ? "AsDescribed" : kind == StepKind::blocked ? "Blocked" : "Working";
+Bytes reason_of(const Report& report) {
+  if (report.is_hibernated) return "Hibernated";
+  if (report.kind == StepKind::done) return "AsDescribed";
+  return report.kind == StepKind::blocked ? "Blocked" : "Working";
 }
 
 Bytes status_of(const operations::Finding* fault) {
@@ -52,27 +54,40 @@ Condition health_condition_of(const Report& report) {
           "Observed", fmt::format("{}", fmt::join(texts, "\n"))};
 }
 
-std::vector<Condition> conditions_of(const Report& report) {
-  std::vector<Condition> all = {{"Ready", report.kind == StepKind::done ? "True" : "False",
-                                 reason_of(report.kind), report.text}};
-  all.push_back(condition_of(report, "Available", {}));
-  all.push_back(condition_of(report, "Redundant", {"critical_machine"}));
-  if (report.has_backups)
-    all.push_back(condition_of(report, "BackedUp", {"backups_missing", "backups_behind"}));
-  all.push_back(health_condition_of(report));
-  return all;
+Condition backup_condition_of(const Report& report) {
+  Condition condition = condition_of(report, "BackedUp", {"backups_missing", "backups_behind"});
+  if (condition.status != "True" || report.last_backup) return condition;
+  return {"BackedUp", "False", "Observed", "The first backup has not been verified yet."};
 }
 
-const Object& condition_in(const Object& resource, Bytes type) {
-  for (const Object& condition : at(resource, "status.conditions").items)
-    if (at(condition, "type").text == type) return condition;
-  return at(resource, "status.none");
+// The time follows from an age, so it wavers from pass to pass. It also stays while the servers
+// cannot be asked.
+std::optional<std::string> time_of_last_backup(const Object& resource, const Report& report) {
+  constexpr UnixMs kWaver = 10'000;
+  const std::string& before = at(resource, "status.lastBackup").text;
+  if (report.last_backup && before < timestamp_of(*report.last_backup - kWaver))
+    return timestamp_of(*report.last_backup);
+  return before.empty() ? std::nullopt : std::optional(before);
+}
+
+std::vector<Condition> conditions_of(const Report& report) {
+  std::vector<Condition> all = {
+      {"Ready", report.kind == StepKind::done ? "True" : "False", reason_of(report), report.text}};
+  all.push_back(condition_of(report, "Available", {}));
+  all.push_back(condition_of(report, "Redundant", {"critical_machine"}));
+  if (report.has_backups) all.push_back(backup_condition_of(report));
+  all.push_back(health_condition_of(report));
+  if (report.is_hibernated)
+    for (Condition& condition : std::span(all).subspan(1))
+      condition = {condition.type, condition.type == "Available" ? "False" : "Unknown",
+                   reason_of(report), ""};
+  return all;
 }
 
 Result<> add_event(const Api& api, const Object& resource, bool is_warning, Bytes reason,
                    Bytes message, UnixMs now) {
   const std::string time = timestamp_of(now);
-  return api.create(
+  TRY_DO(api.create(
       kEvent,
       json::write_object(
           {{"metadata", json::object({{"generateName", name_of(resource) + "."}})},
@@ -87,7 +102,8 @@ Result<> add_event(const Api& api, const Object& resource, bool is_warning, Byte
            {"firstTimestamp", time},
            {"lastTimestamp", time},
            {"count", 1},
-           {"source", json::object({{"component", "banyan-operator"}})}}));
+           {"source", json::object({{"component", "banyan-operator"}})}})));
+  return {};
 }
 
 // A step that only waits appears in the status but gets no event. A condition gets an event when it
@@ -95,8 +111,8 @@ Result<> add_event(const Api& api, const Object& resource, bool is_warning, Byte
 Result<> add_events(const Api& api, const Object& resource, const Report& report,
                     const std::vector<Condition>& conditions, UnixMs now) {
   if (report.kind != StepKind::wait && report.text != at(resource, "status.message").text)
-    TRY_DO(add_event(api, resource, report.kind == StepKind::blocked, reason_of(report.kind),
-                     report.text, now));
+    TRY_DO(add_event(api, resource, reason_of(report) == "Blocked", reason_of(report), report.text,
+                     now));
   for (const Condition& condition : std::span(conditions).subspan(1))
     if (condition.status == "False" &&
         at(condition_in(resource, condition.type), "status").text == "True")
@@ -107,18 +123,44 @@ Result<> add_events(const Api& api, const Object& resource, const Report& report
 
 }  // namespace
 
-Result<bool> publish(const Api& api, const Object& resource, const Report& report, UnixMs now) {
+Report::Report(const Object& resource)
+    : has_started(at(resource, "status.started").integer != 0),
+      is_following(at(resource, "status.following").integer != 0),
+      has_pod_monitor(at(resource, "status.podMonitor").integer != 0),
+      switchover(at(resource, "status.requests.switchover").text),
+      backup(at(resource, "status.requests.backup").text) {}
+
+void Report::observe(const deploy::View& view, UnixMs now) {
+  has_backups = view.description.backup.has_value();
+  verdict = operations::judge(deploy::survey_of(view), {.has_backups = has_backups});
+  std::vector<Bytes> names;
+  std::set<Bytes> versions;
+  std::map<int, int> up;  // by shard
+  for (const deploy::Seen& member : view.members) {
+    if (member.is_sentinel) continue;
+    if (member.shard < view.description.shards) up[member.shard] += member.is_up() ? 1 : 0;
+    if (member.is_up()) versions.insert(resp::info_field(member.info, "banyan_version"));
+    if (!member.leads()) continue;
+    if (view.description.is_cluster ? deploy::owns_slots(member)
+                                    : member.serves_writes() || deploy::has_failed_disk(member))
+      names.push_back(member.name);
+    if (const auto& ages = member.facts.backup; has_backups && ages && ages->has_verified_backup())
+      last_backup = std::min(last_backup.value_or(now), now - ages->base_age_s * 1000);
+  }
+  primaries = fmt::format("{}", fmt::join(names, ","));
+  version = fmt::format("{}", fmt::join(versions, ","));
+  copies = std::ranges::min(up | std::views::values);
+}
+
+// The uid makes the write fail if the resource has been replaced by another of its name.
+Result<bool> publish(const Api& api, const Owner& owner, const Report& report, UnixMs now) {
+  const Object& resource = owner.object;
   const std::int64_t generation = at(resource, "metadata.generation").integer;
   const std::vector<Condition> conditions = conditions_of(report);
-  const bool had_started = at(resource, "status.started").integer != 0;
-  bool differs = at(resource, "status.observedGeneration").integer != generation ||
-                 at(resource, "status.conditions").items.size() != conditions.size() ||
-                 (report.has_started && !had_started);
   std::vector<json::Fragment> written;
   for (const Condition& condition : conditions) {
     const Object& before = condition_in(resource, condition.type);
     const bool has_turned = at(before, "status").text != condition.status;
-    differs = differs || has_turned || at(before, "message").text != condition.message;
     written.emplace_back(
         json::object({{"type", condition.type},
                       {"status", condition.status},
@@ -128,13 +170,23 @@ Result<bool> publish(const Api& api, const Object& resource, const Report& repor
                       {"lastTransitionTime",
                        has_turned ? timestamp_of(now) : at(before, "lastTransitionTime").text}}));
   }
-  if (!differs) return false;
-  TRY_DO(api.patch(
-      kBanyan, name_of(resource) + "/status",
-      json::write_object({{"status", json::object({{"observedGeneration", generation},
-                                                   {"message", report.text},
-                                                   {"started", had_started || report.has_started},
-                                                   {"conditions", written}})}})));
+  const json::Fragment status(json::object(
+      {{"observedGeneration", generation},
+       {"message", report.text},
+       {"primary", report.primaries},
+       {"version", report.version},
+       {"copies", report.copies},
+       {"selector", fmt::format("{}={},{}=server", kResourceLabel, owner.name(), kPartLabel)},
+       {"lastBackup", time_of_last_backup(resource, report)},
+       {"started", report.has_started},
+       {"following", report.is_following},
+       {"podMonitor", report.has_pod_monitor},
+       {"requests", json::object({{"switchover", report.switchover}, {"backup", report.backup}})},
+       {"conditions", written}}));
+  if (covers(at(resource, "status"), object_of(status.text()))) return false;
+  TRY_DO(api.patch(kBanyan, owner.name() + "/status",
+                   json::write_object({{"metadata", json::object({{"uid", uid_of(resource)}})},
+                                       {"status", status}})));
   TRY_DO(add_events(api, resource, report, conditions, now));
   return report.text != at(resource, "status.message").text;
 }

@@ -7,20 +7,33 @@
 
 #include "deploy/health.h"
 #include "deploy/step.h"
-#include "programs/operator/api.h"
+#include "programs/operator/owner.h"
 
 namespace banyan::kubernetes {
 
 // What one pass has found.
 struct Report {
+  // Begins with what earlier passes have done.
+  explicit Report(const Object& resource);
+  // Takes what the members say.
+  void observe(const deploy::View& view, UnixMs now);
+
   deploy::Step::Kind kind = deploy::Step::Kind::wait;
-  std::string text = {};
-  std::optional<operations::Verdict> verdict = {};  // none: the members were not asked
+  std::string text;
+  bool is_hibernated = false;
+
+  std::optional<operations::Verdict> verdict;  // none: the members were not asked
   bool has_backups = false;
-  bool has_started = false;  // its first data have come, or have begun to come from another Redis
+  std::string primaries, version;
+  int copies = 0;                     // servers that are up, in the shard that has the fewest
+  std::optional<UnixMs> last_backup;  // when the last verified one was begun
+
+  bool has_started;  // its first data have come, or have begun to come from another Redis
+  bool is_following, has_pod_monitor;
+  std::string switchover, backup;  // the requests that were carried out
 };
 
 // Returns whether the text of the report is a new one.
-Result<bool> publish(const Api& api, const Object& resource, const Report& report, UnixMs now);
+Result<bool> publish(const Api& api, const Owner& owner, const Report& report, UnixMs now);
 
 }  // namespace banyan::kubernetes
