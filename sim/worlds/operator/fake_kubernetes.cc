@@ -2,177 +2,186 @@
 
 #include <fmt/format.h>
 
-#include "base/take_until.h"
-#include "base/text_file.h"
 #include "config/command_line.h"
 #include "programs/operator/secrets.h"
+#include "programs/operator/sets.h"
 #include "sim/worlds/server_node.h"
+#include "users/secrets.h"
 
 namespace banyan::sim {
 namespace {
 
 using kubernetes::at;
+using kubernetes::claim_of;
 using kubernetes::fragment_of;
+using kubernetes::is_deleted;
+using kubernetes::kClaim;
+using kubernetes::kDeployment;
+using kubernetes::kPod;
+using kubernetes::kStatefulSet;
+using kubernetes::name_of;
 using kubernetes::Object;
+using kubernetes::uid_of;
 
-Object parsed(Bytes text) {
-  Result<Object> object = json::read_foreign(text);
-  CHECK(object.has_value());
-  return *std::move(object);
+constexpr const char* kFiller = "/filler";
+
+// It stands for the name of a ControllerRevision.
+std::string revision_of(const Object& set) {
+  return users::sha256_hex(fragment_of(at(set, "spec.template")).text()).substr(0, 8);
 }
 
-// A JSON merge patch.
-void merge(Object& into, const Object& patch) {
-  if (patch.kind != Object::Kind::map || into.kind != Object::Kind::map) {
-    into = patch;
-    return;
-  }
-  for (std::size_t i = 0; i + 1 < patch.items.size(); i += 2) {
-    std::size_t place = 0;
-    while (place < into.items.size() && into.items[place] != patch.items[i]) place += 2;
-    if (place == into.items.size()) into.items.insert(into.items.end(), {patch.items[i], {}});
-    merge(into.items[place + 1], patch.items[i + 1]);
-    const auto entry = into.items.begin() + static_cast<std::ptrdiff_t>(place);
-    if (entry[1].is_null()) into.items.erase(entry, entry + 2);
-  }
-}
-
-void merge(Object& into, Bytes key, json::Members members) {
-  merge(into, parsed(json::write_object({{key, json::object(members)}})));
-}
-
-HttpResponse reply_with(const Object& object) {
-  return {200, {}, json::write(fragment_of(object))};
+json::Fragment owned_by(const Object& set) {
+  return json::Fragment(json::array({json::object({{"uid", uid_of(set)}})}));
 }
 
 }  // namespace
-
-FakeKubernetes::Object FakeKubernetes::write(Bytes plural, const std::string& name, Object object) {
-  Object& stored = objects_[std::string(plural)][name];
-  const bool has_changed = at(stored, "spec") != at(object, "spec");
-  merge(
-      object, "metadata",
-      {{"namespace", "space"},
-       {"uid", stored.is_null() ? std::to_string(++last_number_) : at(stored, "metadata.uid").text},
-       {"generation", at(stored, "metadata.generation").integer + (has_changed ? 1 : 0)}});
-  return stored = std::move(object);
-}
-
-HttpResponse FakeKubernetes::answer(const HttpRequest& request) {
-  constexpr Bytes kSpace = "/namespaces/space/";
-  Bytes rest = Bytes(request.url).substr(request.url.find(kSpace) + kSpace.size());
-  rest = rest.substr(0, rest.find('?'));
-  const Bytes plural = take_until(rest, '/');
-  const std::string name(take_until(rest, '/'));
-  std::map<std::string, Object>& objects = objects_[std::string(plural)];
-  if (request.method == "GET" && name.empty())
-    return {200, {}, json::write_object({{"items", json::list(objects, [](auto& out, auto& entry) {
-                                            out.value(fragment_of(entry.second));
-                                          })}})};
-  if (plural == "events") return reply_with({});
-  const Object body = request.body.empty() ? Object() : parsed(request.body);
-  if (request.method == "POST") return reply_with(write(plural, kubernetes::name_of(body), body));
-  if (request.url.contains("fieldManager")) return reply_with(write(plural, name, body));
-  const auto found = objects.find(name);
-  if (found == objects.end()) return {404, {}, "{}"};
-  Object object = found->second;
-  if (request.method == "PATCH") {
-    merge(object, body);
-    write(plural, name, object);
-  } else if (request.method == "DELETE") {
-    if (at(body, "preconditions.uid") != at(object, "metadata.uid")) return {409, {}, "{}"};
-    if (plural == kubernetes::kClaim.plural) lose_volume(name.substr(name.find('-') + 1));
-    if (plural == "pods")
-      end_pod(found->second);
-    else
-      objects.erase(found);
-  }
-  return reply_with(object);
-}
 
 std::optional<NodeId> FakeKubernetes::volume_of(const std::string& pod) const {
   const auto found = volumes_.find(pod);
   return found == volumes_.end() ? std::nullopt : std::optional(found->second);
 }
 
-void FakeKubernetes::end_pod(Object& pod) {
-  if (!at(pod, "metadata.deletionTimestamp").is_null()) return;
-  merge(pod, "metadata", {{"deletionTimestamp", "now"}});
-  world_.signal(volumes_.at(kubernetes::name_of(pod)), Signal::terminate);
+void FakeKubernetes::fill_volume(const std::string& pod) {
+  constexpr std::size_t kCapacity = 4 << 20;
+  world_.faults().disk_capacity_bytes = kCapacity;
+  world_.disk(volumes_.at(pod)).put(kFiller, std::string(kCapacity, 'x'));
 }
 
 void FakeKubernetes::work() {
-  std::erase_if(objects_["pods"], [&](const auto& entry) {
-    const NodeId volume = volumes_.at(entry.first);
-    if (world_.is_up(volume)) return false;
-    if (!at(entry.second, "metadata.deletionTimestamp").is_null()) return true;
-    world_.restart(volume);
-    return false;
-  });
-  for (auto& [name, set] : objects_["statefulsets"]) keep_set(set);
-  for (auto& [name, deployment] : objects_["deployments"]) {
+  collect_garbage();
+  if (const Object* const secret = find(kubernetes::kSecret, "shop-internal"))
+    secret_files_ = kubernetes::texts_in(*secret);
+  if (const Object* const files = find(kubernetes::kConfigMap, "shop-described"))
+    for (auto& [name, text] : kubernetes::texts_of(at(*files, "data"))) config_files_[name] = text;
+  keep_pods();
+  keep_claims();
+  for (const auto& [name, set] : all(kStatefulSet)) keep_set(set);
+  for (const auto& [name, deployment] : all(kDeployment)) {
     const std::int64_t count = at(deployment, "spec.replicas").integer;
-    merge(deployment, "status",
-          {{"observedGeneration", at(deployment, "metadata.generation").integer},
-           {"replicas", count},
-           {"updatedReplicas", count},
-           {"availableReplicas", count}});
+    if (kubernetes::is_observed(deployment)) continue;
+    change(kDeployment, name, "status",
+           {{"observedGeneration", at(deployment, "metadata.generation").integer},
+            {"replicas", count},
+            {"updatedReplicas", count},
+            {"availableReplicas", count}});
+  }
+  if (const Object* const service = find(kubernetes::kService, "shop")) keep_service(*service);
+}
+
+void FakeKubernetes::keep_pods() {
+  std::vector<std::string> gone;
+  for (const auto& [name, pod] : all(kPod)) {
+    const NodeId volume = volumes_.at(name);
+    if (!world_.is_up(volume))
+      is_deleted(pod) ? gone.push_back(name) : world_.restart(volume);
+    else if (is_deleted(pod) && ending_.insert(name).second)
+      world_.signal(volume, Signal::terminate);
+  }
+  for (const std::string& name : gone) {
+    ending_.erase(name);
+    erase(kPod.plural, name);
   }
 }
 
-void FakeKubernetes::keep_set(Object& set) {
+// A claim is protected while its pod exists.
+void FakeKubernetes::keep_claims() {
+  std::vector<std::string> gone;
+  for (const auto& [name, claim] : all(kClaim)) {
+    const std::string pod = name.substr(claim_of("").size());
+    const std::string size = at(claim, "spec.resources.requests.storage").text;
+    if (is_deleted(claim) && find(kPod, pod) == nullptr) gone.push_back(name);
+    if (at(claim, "status.capacity.storage").text == size) continue;
+    (void)world_.disk(volumes_.at(pod)).remove(kFiller);
+    change(kClaim, name, "status",
+           {{"phase", "Bound"}, {"capacity", json::object({{"storage", size}})}});
+  }
+  for (const std::string& name : gone) erase(kClaim.plural, name);
+}
+
+void FakeKubernetes::keep_set(const Object& set) {
   constexpr int kOrdinalsMax = 9;
-  std::map<std::string, Object>& pods = objects_["pods"];
   int count = 0;
   for (int ordinal = 0; ordinal < kOrdinalsMax; ++ordinal) {
-    const std::string name = fmt::format("{}-{}", kubernetes::name_of(set), ordinal);
+    const std::string name = fmt::format("{}-{}", name_of(set), ordinal);
     const bool is_wanted = ordinal < at(set, "spec.replicas").integer;
-    if (!is_wanted && pods.contains(name)) {
+    const Object* const pod = find(kPod, name);
+    if (pod != nullptr && at(*pod, "metadata.ownerReferences").items.empty())
+      change(kPod, name, "metadata", {{"ownerReferences", owned_by(set)}});
+    if (pod != nullptr && !is_wanted) {
       if (at(set, "spec.persistentVolumeClaimRetentionPolicy.whenScaled").text == "Delete")
-        lose_volume(name);
-      end_pod(pods[name]);
+        remove(kClaim.plural, claim_of(name));
+      remove(kPod.plural, name);
     }
     // A pod takes a while to start.
-    if (is_wanted && !pods.contains(name) && world_.rng().below(4) == 0) create_pod(set, name);
-    count += pods.contains(name) ? 1 : 0;
+    if (pod == nullptr && is_wanted && world_.rng().below(4) == 0) create_pod(set, name);
+    count += find(kPod, name) != nullptr ? 1 : 0;
   }
-  merge(set, "status",
-        {{"observedGeneration", at(set, "metadata.generation").integer}, {"replicas", count}});
+  const Object status = kubernetes::object_of(json::write_object(
+      {{"observedGeneration", at(set, "metadata.generation").integer}, {"replicas", count}}));
+  if (kubernetes::covers(at(set, "status"), status)) return;
+  change(kStatefulSet, name_of(set), "status",
+         {{"observedGeneration", at(set, "metadata.generation").integer},
+          {"replicas", count},
+          {"updateRevision", revision_of(set)}});
+}
+
+void FakeKubernetes::keep_service(const Object& service) {
+  kubernetes::Texts selector = kubernetes::texts_of(at(service, "spec.selector"));
+  const Object* const proxies = find(kDeployment, "shop-proxy");
+  if (std::string& part = selector[std::string(kubernetes::kPartLabel)];
+      part == "proxy" && proxies != nullptr && at(*proxies, "status.replicas").integer > 0)
+    part = "server";
+  std::string ip;
+  for (const auto& [name, pod] : all(kPod))
+    if (ip.empty() && world_.is_up(volumes_.at(name)) &&
+        std::ranges::includes(kubernetes::texts_of(at(pod, "metadata.labels")), selector))
+      ip = ip_of(volumes_.at(name));
+  if (at(service, "spec.clusterIP").text != ip)
+    change(kubernetes::kService, "shop", "spec", {{"clusterIP", ip}});
 }
 
 void FakeKubernetes::create_pod(const Object& set, const std::string& name) {
-  if (lost_.erase(name) != 0) volumes_.erase(name);
-  if (volumes_.contains(name))
+  const Object *const files = find(kubernetes::kConfigMap, "shop-described"), *const present = find(
+                                                                                  kClaim,
+                                                                                  claim_of(name));
+  if (find(kubernetes::kSecret, "shop-internal") == nullptr || files == nullptr ||
+      at(*files, "data", name).is_null() || (present != nullptr && is_deleted(*present)))
+    return;
+  if (present != nullptr)
     world_.restart(volumes_.at(name));
   else
-    volumes_[name] = world_.add_node(fmt::format("{}.{}", name, ++last_number_),
+    volumes_[name] = world_.add_node(fmt::format("{}.{}", name, ++volumes_made_),
                                      [this, name](Env& env) { return start_process(env, name); });
   world_.network().add_name(
       fmt::format("{}.{}.space.svc.cluster.local", name, at(set, "spec.serviceName").text),
       volumes_.at(name));
-  Object claim = at(set, "spec.volumeClaimTemplates").items.at(0);
-  merge(claim, "metadata", {{"name", "data-" + name}});
-  write(kubernetes::kClaim.plural, "data-" + name, std::move(claim));
+  for (Object claim : at(set, "spec.volumeClaimTemplates").items) {
+    merge_into(
+        claim, "metadata",
+        {{"name", claim_of(name)}, {"labels", fragment_of(at(set, "spec.selector.matchLabels"))}});
+    if (present == nullptr) write(kClaim.plural, std::move(claim));
+  }
   Object pod = at(set, "spec.template");
-  merge(pod, "metadata", {{"name", name}});
-  merge(pod, "spec", {{"nodeName", fmt::format("node{}", name.back())}});
-  merge(pod, "status", {{"podIP", ip_of(volumes_.at(name))}});
-  write("pods", name, std::move(pod));
+  merge_into(pod, "metadata",
+             {{"name", name},
+              {"ownerReferences", owned_by(set)},
+              {"labels", json::object({{"controller-revision-hash", revision_of(set)}})}});
+  merge_into(pod, "spec", {{"nodeName", fmt::format("node{}", name.back())}});
+  merge_into(pod, "status", {{"podIP", ip_of(volumes_.at(name))}});
+  write(kPod.plural, std::move(pod));
 }
 
 std::unique_ptr<Node> FakeKubernetes::start_process(Env& env, const std::string& pod) {
   Files& files = env.files();
   const auto put = [&](Bytes folder, Bytes name, Bytes text) {
     std::string path = fmt::format("{}/{}", folder, name);
-    CHECK(files.make_directories(std::string(folder)) && write_whole_file(files, path, text));
+    CHECK(files.make_directories(std::string(folder)));
+    world_.disk(volumes_.at(pod)).put(path, text);
     return path;
   };
-  for (const auto& [name, secret] : objects_["secrets"])
-    for (const auto& [key, text] : kubernetes::texts_in(secret))
-      if (name.ends_with("-internal")) put(kubernetes::kInternalFolder, key, text);
+  for (const auto& [key, text] : secret_files_) put(kubernetes::kInternalFolder, key, text);
   const std::string described =
-      put(kubernetes::kConfigFolder, pod,
-          at(objects_["configmaps"].begin()->second, "data", pod).text + "rdbcompression no\n");
+      put(kubernetes::kConfigFolder, pod, config_files_.at(pod) + "rdbcompression no\n");
   const std::string own = fmt::format("{}/banyan.conf", kubernetes::kDataFolder);
   CHECK(files.make_directories(std::string(kubernetes::kDataFolder)));
   CHECK(deploy::prepare_own_file(files, described, own));

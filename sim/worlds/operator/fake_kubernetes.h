@@ -1,46 +1,41 @@
-// FakeKubernetes: as much of an API server, a StatefulSet controller and a kubelet as the operator
-// needs. Its pods are whole servers, which start from the ConfigMap and the Secret as real ones do.
+// FakeKubernetes: the controllers and the kubelet around a FakeApi. Its pods are whole servers,
+// which start from the ConfigMap and the Secret as real ones do.
 //
 // Vocabulary   A *volume* is a machine of the world, so a pod keeps its address as long as it keeps
-//              its volume. The pods of a Deployment do not run, and count as available.
+//              its claim. The pods of a Deployment do not run, and count as available. The address
+//              of a Service is that of a server to which it leads.
 // Threads      None. Must not outlive its World.
 #pragma once
 
 #include "programs/operator/resource.h"
 #include "sim/kernel/world.h"
+#include "sim/worlds/operator/fake_api.h"
 
 namespace banyan::sim {
 
-class FakeKubernetes {
+class FakeKubernetes : public FakeApi {
  public:
-  using Object = kubernetes::Object;
-
   explicit FakeKubernetes(World& world) : world_(world) {}
 
-  HttpResponse answer(const HttpRequest& request);
-  // One round of the controller and the kubelet.
+  // One round of the controllers and the kubelet.
   void work();
-
-  // By name.
-  const std::map<std::string, Object>& all(const kubernetes::Kind& kind) {
-    return objects_[std::string(kind.plural)];
-  }
   std::optional<NodeId> volume_of(const std::string& pod) const;
-  // Its pod gets another volume when it is created again.
-  void lose_volume(const std::string& pod) { lost_.insert(pod); }
+  // The volume takes no more bytes until its claim is enlarged.
+  void fill_volume(const std::string& pod);
 
  private:
-  Object write(Bytes plural, const std::string& name, Object object);
-  void end_pod(Object& pod);
-  void keep_set(Object& set);
+  void keep_pods();
+  void keep_claims();
+  void keep_set(const Object& set);
+  void keep_service(const Object& service);
   void create_pod(const Object& set, const std::string& name);
   std::unique_ptr<Node> start_process(Env& env, const std::string& pod);
 
   World& world_;
-  std::map<std::string, std::map<std::string, Object>, std::less<>> objects_;  // by plural and name
-  std::map<std::string, NodeId> volumes_;                                      // by pod
-  std::set<std::string> lost_;
-  int last_number_ = 0;
+  std::map<std::string, NodeId> volumes_;          // by pod
+  std::set<std::string> ending_;                   // pods that have got their signal
+  kubernetes::Texts secret_files_, config_files_;  // as the kubelet has last seen them
+  int volumes_made_ = 0;
 };
 
 }  // namespace banyan::sim

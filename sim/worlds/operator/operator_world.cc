@@ -5,9 +5,9 @@
 #include "base/base64.h"
 #include "deploy/view.h"
 #include "programs/operator/pass.h"
-#include "programs/operator/secrets.h"
-#include "sim/kernel/stage.h"
-#include "sim/worlds/operator/fake_kubernetes.h"
+#include "programs/operator/sets.h"
+#include "sim/worlds/operator/meddler.h"
+#include "sim/worlds/operator/operator_client.h"
 
 namespace banyan::sim {
 namespace {
@@ -16,6 +16,7 @@ using kubernetes::at;
 using kubernetes::kBanyan;
 using kubernetes::kPod;
 using kubernetes::kSecret;
+using kubernetes::kStatefulSet;
 
 class OperatorWorld {
  public:
@@ -25,8 +26,13 @@ class OperatorWorld {
         is_cluster_(seed % 2 == 1),
         has_quorum_(seed / 2 % 2 == 1),
         is_always_killed_(seed / 4 % 2 == 0),
+        is_ephemeral_(!has_quorum_ && seed / 8 % 3 == 1),
         user_([this](const HttpRequest& request) { return kubernetes_.answer(request); }, "space"),
-        outside_(world_.add_bystander("outside")) {}
+        outside_(world_.add_bystander("outside")) {
+    kubernetes_.on_change = [this](Bytes plural, const std::string& name) {
+      if (answers_) answers_->forget({std::string(plural), name});
+    };
+  }
 
   Result<> run() {
     stage_.act([this] { play_user(); });
@@ -48,16 +54,6 @@ class OperatorWorld {
     if (trace_) fmt::print("{}", stamped);
   }
 
-  // A wire that sends nothing if `may_send` says no.
-  deploy::Wire make_wire(const std::function<bool()>& may_send) {
-    return {world_.env(outside_).main_loop(), [this, may_send](auto work) {
-              if (stage_.is_over() || !may_send()) return;
-              const auto is_done = std::make_shared<bool>(false);
-              work([is_done] { *is_done = true; });
-              stage_.wait_until("replies", [is_done] { return *is_done; });
-            }};
-  }
-
   void play_kubernetes() {
     kubernetes_.work();
     stage_.pause(200ms);
@@ -67,28 +63,43 @@ class OperatorWorld {
 
   void play_operator() {
     int effects_left = is_always_killed_ ? 1 : static_cast<int>(1 + world_.rng().below(6));
-    bool has_observed = false;
     const auto may_act = [&] {
       writes_ += effects_left > 0 ? 1 : 0;
       return effects_left-- > 0;
     };
+    if (!answers_) answers_.emplace([this] { return world_.now(); }, [](Bytes) { return true; });
     const kubernetes::Api api(
         [&](const HttpRequest& request) -> Result<HttpResponse> {
           if (request.method == "GET" ? effects_left <= 0 : !may_act()) return fail("killed");
-          if (request.method == "DELETE" && request.url.contains("/pods/"))
-            check_others(request.url);
+          ++requests_;
+          if (request.method == "DELETE") check_deletion(request.url);
           return kubernetes_.answer(request);
         },
-        "space");
-    deploy::Wire wire =
-        make_wire([&] { return std::exchange(has_observed, true) ? may_act() : effects_left > 0; });
+        "space", &*answers_);
+    deploy::Wire wire = client_.make_wire([&] {
+      if (!is_resting_ && world_.rng().below(16) == 0) effects_left = 0;
+      return effects_left > 0;
+    });
     const auto log = [&](const std::string& line) {
+      if (line.starts_with("Sent the commands")) may_act();
       if (!line.contains("killed") && !line.contains("request was not sent")) note("  " + line);
     };
-    const std::optional<Duration> pause = kubernetes::run_pass(
+    const auto outcome = kubernetes::run_pass(
         {world_.env(outside_), api, wire, {.image = "first"}, log, {}}, "shop");
-    ++passes_;
-    stage_.pause(effects_left <= 0 ? 100ms : pause.value_or(1s));
+    if (effects_left > 0) ++passes_;
+    if (effects_left <= 0) answers_.reset();
+    stage_.pause(effects_left <= 0 || !outcome ? 100ms : outcome->pause);
+  }
+
+  void check_deletion(Bytes url) {
+    if (url.contains("/pods/")) check_others(url);
+    if (!url.contains("/persistentvolumeclaims/data-") || url.contains("-sentinel-")) return;
+    const Bytes member = url.substr(url.rfind("/data-") + 6);
+    const auto* const set =
+        kubernetes_.find(kStatefulSet, std::string(member.substr(0, member.rfind('-'))));
+    if (set == nullptr || at(*set, "metadata.annotations", kubernetes::kMembersAnnotation).text !=
+                              member.substr(member.rfind('-') + 1))
+      stage_.fail(fmt::format("the operator deletes the claim of {}, a member", member));
   }
 
   void check_others(Bytes url) {
@@ -100,59 +111,9 @@ class OperatorWorld {
         stage_.fail(fmt::format("the operator deletes {} while {} is down", leaving, name));
   }
 
-  // ---- The client.
-
-  std::vector<std::string> servers() {
-    std::vector<std::string> names;
-    for (const auto& [name, pod] : kubernetes_.all(kPod))
-      if (!name.contains("-sentinel-")) names.push_back(name);
-    return names;
-  }
-
-  std::string address_of(const std::string& pod) {
-    return ip_of(*kubernetes_.volume_of(pod)) + ":6379";
-  }
-
-  std::string secret(const std::string& name) {
-    const std::string lines = kubernetes::texts_in(*user_.get(kSecret, name))["password"];
-    return lines.substr(0, lines.find('\n'));
-  }
-
-  // Tries one server, and follows its redirection. A replica's answer to a read does not count.
-  std::optional<resp::Value> ask_primary(const client::Words& words) {
-    deploy::Wire wire = make_wire([] { return true; });
-    wire.log_in(secret("shop-internal"), false);
-    const std::vector<std::string> names = servers();
-    if (names.empty()) return std::nullopt;
-    if (target_.empty()) target_ = address_of(names[world_.rng().below(names.size())]);
-    for (int tries = 0; tries < 2; ++tries) {
-      const auto replies = wire.call({{target_, {words, {"ROLE"}}}}).front();
-      if (!replies) break;
-      const resp::Value &reply = replies->front(), &role = replies->back();
-      const bool is_primary = !role.items.empty() && role.items[0].text == "master";
-      if (!reply.is_error() && (is_primary || words[0] == "SET")) return reply;
-      if (!reply.text.starts_with("MOVED")) break;
-      target_ = reply.text.substr(reply.text.rfind(' ') + 1);
-    }
-    target_.clear();
-    return std::nullopt;
-  }
-
   void play_client() {
-    const std::string key = fmt::format("key{}", ++last_key_);
-    if (is_writing_ && ask_primary({"SET", key, "1"})) acknowledged_.push_back(key);
+    client_.write_key();
     stage_.pause(250ms);
-  }
-
-  void check_writes() {
-    is_writing_ = false;
-    stage_.pause(3s);
-    if (acknowledged_.size() < 5) stage_.fail("hardly any write was acknowledged");
-    for (const std::string& key : acknowledged_) {
-      std::optional<resp::Value> reply;
-      for (int tries = 0; tries < 100 && !reply; ++tries) reply = ask_primary({"GET", key});
-      if (!reply || reply->text != "1") return stage_.fail(key + " is lost");
-    }
   }
 
   // ---- The user.
@@ -185,7 +146,7 @@ class OperatorWorld {
 
   // The sets first get the policy that earlier versions gave them.
   void scale_to_zero_and_back() {
-    is_writing_ = false;
+    client_.is_writing = false;
     change({{"paused", true}});
     wait_for_whole_pass();
     patch_sets(R"({"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}})");
@@ -207,10 +168,7 @@ class OperatorWorld {
     };
     const std::vector<std::int64_t> before = generations();
     change({{"memory", "1Mi"}});
-    stage_.wait_until("the resource is blocked", [this] {
-      return at(kubernetes_.all(kBanyan).at("shop"), "status.message")
-          .text.contains("allowEviction");
-    });
+    wait_for_reason("Blocked", "allowEviction");
     wait_for_whole_pass();
     if (generations() != before) stage_.fail("the pods get less memory without consent");
     change({{"memory", "32Mi"}});
@@ -224,13 +182,14 @@ class OperatorWorld {
   }
 
   void change_password() {
-    set_secret("shop-passwords", fmt::format("password{}", last_key_));
+    set_secret("shop-passwords", fmt::format("password{}", ++last_number_));
     change({{"passwords", json::object({{"grace", "0s"}})}});
   }
 
   void change_internal_password() {
     note("changing the internal password");
-    const std::string old = secret("shop-internal"), next = fmt::format("internal{}", last_key_);
+    const std::string old = client_.password_in("shop-internal");
+    const std::string next = fmt::format("internal{}", ++last_number_);
     for (const std::string& lines : {old + "\n" + next, next + "\n" + old}) {
       set_secret("shop-internal", lines);
       settle();
@@ -241,27 +200,39 @@ class OperatorWorld {
   // Without quorum mode, a sudden end of a primary may lose writes.
   void disturb() {
     stage_.pause(draw_up_to(world_.rng(), 8s));
+    if (!has_quorum_) return;
     const auto& pods = kubernetes_.all(kPod);
     const auto pod = std::next(pods.begin(), static_cast<int>(world_.rng().below(pods.size())));
-    if (!has_quorum_) return;
     note("killing " + pod->first);
     world_.crash(*kubernetes_.volume_of(pod->first), CrashKind::kill);
     killed_at_ = world_.now();
   }
 
+  std::string any_server() {
+    const std::vector<std::string> names = client_.servers();
+    return names.empty() ? "" : names[world_.rng().below(names.size())];
+  }
+
+  // A group may also become a single server.
+  int other_copies() {
+    if (copies_ != 3) return 3;
+    return has_quorum_ ? 5 : is_cluster_ ? 2 : 1 + static_cast<int>(world_.rng().below(2));
+  }
+
   // Returns whether the next operation may begin before this one has ended.
   bool operate(bool is_settled) {
-    const std::string server = servers().at(world_.rng().below(servers().size()));
+    const std::string server = any_server();
     const std::uint64_t choice = world_.rng().below(is_settled ? 10 : 5);
-    if (choice == 0) change({{"image", image_ = fmt::format("image{}", last_key_)}});
+    if (choice == 0) change({{"image", image_ = fmt::format("image{}", ++last_number_)}});
     if (choice == 1 || (choice == 2 && !is_cluster_))
-      change({{"copies", copies_ = copies_ != 3 ? 3 : has_quorum_ ? 5 : 2}});
+      change({{"copies", copies_ = other_copies()}});
     if (choice == 2 && is_cluster_) change({{"shards", shards_ = shards_ == 3 ? 4 : 3}});
     if (choice == 3) change_password();
     if (choice == 4)
       change({{"settings", json::object({{"timeout", timeout_ = timeout_ ? std::nullopt
                                                                          : std::optional(900)}})}});
-    if (choice == 5 || choice == 6) kubernetes_.lose_volume(server);
+    if ((choice == 5 || choice == 6) && copies_ > 1 && !is_ephemeral_)
+      kubernetes_.remove(kubernetes::kClaim.plural, kubernetes::claim_of(server));
     if (choice == 9)
       change_internal_password();
     else if (choice == 8 && has_quorum_)
@@ -271,11 +242,96 @@ class OperatorWorld {
     return choice < 5;
   }
 
-  bool is_ready() {
-    const kubernetes::Object& resource = kubernetes_.all(kBanyan).at("shop");
-    const auto& conditions = at(resource, "status.conditions").items;
-    return at(resource, "status.observedGeneration") == at(resource, "metadata.generation") &&
-           !conditions.empty() && at(conditions[0], "status").text == "True";
+  const kubernetes::Object& resource() { return kubernetes_.all(kBanyan).at("shop"); }
+
+  bool has_reason(Bytes reason, Bytes words = "") {
+    const kubernetes::Object& ready = kubernetes::condition_in(resource(), "Ready");
+    return kubernetes::is_observed(resource()) && at(ready, "reason").text == reason &&
+           at(ready, "message").text.contains(words);
+  }
+
+  void wait_for_reason(Bytes reason, Bytes words = "") {
+    stage_.wait_until(fmt::format("the status says {} {}", reason, words),
+                      [=, this] { return has_reason(reason, words); });
+  }
+
+  // ---- What goes wrong beside the user's plans.
+
+  void meddle() {
+    for (std::uint64_t left = 1 + world_.rng().below(3); left > 0; --left) {
+      note(meddler_.meddle());
+      killed_at_ = world_.now();
+      stage_.pause(draw_up_to(world_.rng(), world_.rng().below(2) == 0 ? 100ms : 5s));
+    }
+  }
+
+  // The spec may be an older one, with fewer shards or copies than there are claims.
+  void create_again() {
+    using Dependents = kubernetes::Api::Dependents;
+    const bool orphans = world_.rng().below(2) == 0;
+    kubernetes::Object spec = at(resource(), "spec");
+    if (copies_ > 3 || shards_ > 3)
+      merge_into(spec, kubernetes::object_of(json::write_object(
+                           {{"copies", copies_ = 3}, {"shards", shards_ = is_cluster_ ? 3 : 1}})));
+    note(orphans ? "deleting the resource alone" : "deleting the resource");
+    CHECK(user_.remove(kBanyan, kubernetes::Object(resource()),
+                       orphans ? Dependents::orphaned : Dependents::deleted));
+    stage_.pause(draw_up_to(world_.rng(), 10s));
+    create(kubernetes::fragment_of(spec));
+  }
+
+  void fill_volumes() {
+    note("filling the volumes");
+    client_.is_writing = true;
+    for (const std::string& server : client_.servers()) kubernetes_.fill_volume(server);
+    wait_for_reason("Blocked", "cannot write to its volume");
+    change({{"storage", json::object({{"size", fmt::format("{}Gi", 1 + ++last_number_)}})}});
+  }
+
+  void mistype_setting() {
+    const auto set = [this](const json::Item& value) {
+      change({{"settings", json::object({{"maxmemory-polcy", value}})}});
+    };
+    set("noeviction");
+    wait_for_reason("Blocked", "Did you mean");
+    meddle();
+    set(nullptr);
+  }
+
+  void hibernate() {
+    change({{"hibernate", true}});
+    wait_for_reason("Hibernated");
+    if (!kubernetes_.all(kPod).empty()) stage_.fail("a hibernating resource has pods");
+    change({{"hibernate", nullptr}});
+  }
+
+  void switch_over() {
+    const std::string target = any_server();
+    change({{"requests", json::object({{"switchover", target}})}});
+    stage_.wait_until("the switchover",
+                      [&] { return at(resource(), "status.requests.switchover").text == target; });
+    if (!at(resource(), "status.primary").text.contains(target))
+      stage_.fail("the switchover is reported, but " + target + " is not a primary");
+    change({{"requests", nullptr}});
+  }
+
+  // Without quorum mode, writes may be lost when all copies end at once, so the client waits.
+  void suffer() {
+    constexpr std::array kMishaps = {&OperatorWorld::meddle,          &OperatorWorld::meddle,
+                                     &OperatorWorld::meddle,          &OperatorWorld::create_again,
+                                     &OperatorWorld::mistype_setting, &OperatorWorld::switch_over,
+                                     &OperatorWorld::fill_volumes,    &OperatorWorld::hibernate};
+    client_.is_writing = has_quorum_;
+    stage_.pause(1s);
+    (this->*kMishaps[world_.rng().below(kMishaps.size() - (is_ephemeral_ ? 2 : 0))])();
+    settle();
+    client_.is_writing = true;
+  }
+
+  void create(const json::Fragment& spec) {
+    note(std::string(spec.text()));
+    CHECK(user_.create(kBanyan, json::write_object({{"metadata", json::object({{"name", "shop"}})},
+                                                    {"spec", spec}})));
   }
 
   // Three passes in a row must write nothing, so the status is not an old one.
@@ -283,26 +339,36 @@ class OperatorWorld {
     const Instant limit = world_.now() + 400s;
     for (int calm = 0; calm < 3 && !stage_.is_over();) {
       const int writes = writes_, passes = passes_;
-      stage_.wait_until("a pass", [&] { return passes_ > passes; });
-      calm = writes == writes_ && is_ready() ? calm + 1 : 0;
+      stage_.wait_until("a pass", [&] { return passes_ > passes || world_.now() > limit; });
+      calm = writes == writes_ && has_reason("AsDescribed") ? calm + 1 : 0;
       if (world_.now() > limit) return stage_.fail("the resource does not come to rest");
+      if (meddler_.has_lost_password() && has_reason("Blocked", "delete all pods")) {
+        for (const auto& [name, pod] : kubernetes_.all(kPod)) delete_pod(name);
+        wait_for_reason("Working");
+      }
     }
     check_shape();
   }
 
+  void check_rest() {
+    is_resting_ = true;
+    wait_for_whole_pass();
+    const int requests = requests_;
+    wait_for_whole_pass();
+    if (requests_ != requests) stage_.fail("a resource at rest causes requests");
+  }
+
   void check_shape() {
-    if (std::ssize(servers()) != shards_ * copies_)
+    const auto pods = std::ssize(kubernetes_.all(kPod));
+    if (pods != shards_ * copies_ + (is_cluster_ || copies_ == 1 ? 0 : deploy::kSentinels))
       return stage_.fail("the number of pods is wrong");
-    if (kubernetes_.all(kubernetes::kClaim).size() != kubernetes_.all(kPod).size())
+    if (std::ssize(kubernetes_.all(kubernetes::kClaim)) != (is_ephemeral_ ? 0 : pods))
       return stage_.fail("the number of claims is wrong");
-    deploy::Wire wire = make_wire([] { return true; });
-    wire.log_in(secret("shop-internal"), false);
-    for (const std::string& name : servers()) {
-      const auto replies = wire.call({{address_of(name),
-                                       {{"AUTH", secret("shop-passwords")},
-                                        {"CONFIG", "GET", "timeout"},
-                                        {"INFO", "replication"}}}})
-                               .front();
+    for (const std::string& name : client_.servers()) {
+      const auto replies =
+          client_.call(client_.address_of(name), {{"AUTH", client_.password_in("shop-passwords")},
+                                                  {"CONFIG", "GET", "timeout"},
+                                                  {"INFO", "replication"}});
       const auto& pod = kubernetes_.all(kPod).at(name);
       if (!replies || replies->at(0).is_error() ||
           replies->at(1).items.at(1).text != std::to_string(timeout_.value_or(0)) ||
@@ -313,51 +379,54 @@ class OperatorWorld {
           (std::ssize(facts.replicas) != copies_ - 1 ||
            std::ssize(deploy::words_in(facts.voters)) != (has_quorum_ ? copies_ : 0)))
         return stage_.fail(name + " has other replicas or voters than described");
+      if (facts.is_replica == at(resource(), "status.primary").text.contains(name))
+        return stage_.fail("the status is wrong about the role of " + name);
     }
   }
 
   void play_user() {
-    const std::string body =
-        json::write_object({{"metadata", json::object({{"name", "shop"}})},
-                            {"spec", json::object({{"mode", is_cluster_ ? "cluster" : "group"},
-                                                   {"durability", has_quorum_ ? "quorum" : "async"},
-                                                   {"memory", "32Mi"},
-                                                   {"proxies", 1}})}});
-    note(body);
-    CHECK(user_.create(kBanyan, body));
+    create(json::Fragment(json::object({{"mode", is_cluster_ ? "cluster" : "group"},
+                                        {"durability", has_quorum_ ? "quorum" : "async"},
+                                        {"memory", "32Mi"},
+                                        {"storage", json::object({{"ephemeral", is_ephemeral_}})},
+                                        {"proxies", world_.rng().below(2)}})));
     settle();
     bool is_settled = true;
-    for (int left = 4; left > 0 && !stage_.is_over(); --left) {
+    for (int left = 3; left > 0 && !stage_.is_over(); --left) {
       const bool is_open = operate(is_settled);
       if (is_open) disturb();
       is_settled = !is_open || left == 1 || world_.rng().below(3) != 0;
       if (is_settled) settle();
     }
-    mistype_memory();
-    scale_to_zero_and_back();
-    check_writes();
+    if (!is_ephemeral_) mistype_memory();
+    for (int left = 3; left > 0 && !stage_.is_over(); --left) suffer();
+    if (world_.rng().below(2) == 0) scale_to_zero_and_back();
+    check_rest();
+    client_.check_writes(is_ephemeral_);
     is_over_ = true;
   }
 
   World world_;
   Stage stage_{world_};
   FakeKubernetes kubernetes_{world_};
-  const bool trace_, is_cluster_, has_quorum_, is_always_killed_;
+  const bool trace_, is_cluster_, has_quorum_, is_always_killed_, is_ephemeral_;
   const kubernetes::Api user_;
   const NodeId outside_;
+  OperatorClient client_{stage_, kubernetes_, outside_};
+  Meddler meddler_{kubernetes_, user_, world_.rng()};
   std::string story_;
-  bool is_over_ = false, is_writing_ = true;
+  bool is_over_ = false, is_resting_ = false;
   Instant killed_at_ = {};
-  int writes_ = 0, passes_ = 0;  // of the operator
+  int last_number_ = 0;
+
+  // Of the operator.
+  std::optional<kubernetes::Answers> answers_;
+  int writes_ = 0, requests_ = 0, passes_ = 0;  // the last are those in which it was not killed
 
   // What is described.
   int shards_ = is_cluster_ ? 3 : 1, copies_ = 3;
   std::string image_ = "first";
   std::optional<int> timeout_;
-
-  std::string target_;  // of the client
-  int last_key_ = 0;
-  std::vector<std::string> acknowledged_;
 };
 
 }  // namespace
