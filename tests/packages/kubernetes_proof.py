@@ -2,10 +2,12 @@
 import base64
 import contextlib
 import datetime
+import re
 import signal
 import subprocess
 import threading
 import time
+import urllib.request
 from pathlib import Path
 
 from devkit.kubernetes import NODE, Kubernetes
@@ -113,27 +115,26 @@ def check_unnoticed(writer, operations):
     assert faults == []
 
 
-def operator_writes(kubernetes: Kubernetes):
-    """How many requests of ours that change something the API server has counted."""
-    lines = kubernetes.kubectl("get --raw /metrics").splitlines()
-    return {verb: sum(float(line.split()[-1]) for line in lines
-                      if line.startswith("apiserver_request_total") and
-                      any(f'verb="{each}"' in line for each in verbs) and
-                      (verb == "writes" or 'resource="banyans"' in line) and
-                      not any(f'resource="{other}"' in line
-                              for other in ("leases", "nodes", "endpoints", "endpointslices")))
-            for verb, verbs in (("writes", ("POST", "PUT", "PATCH", "APPLY", "DELETE")),
-                                ("passes", ("GET",)))}
+def operator_metrics(kubernetes: Kubernetes):
+    path = "/api/v1/pods?labelSelector=app.kubernetes.io/name=banyan-operator"
+    pod, = kubernetes.get(path)["items"]
+    with kubernetes.inside():
+        page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+            f"http://{pod['status']['podIP']}:9121/metrics", timeout=20).read().decode()
+    return {name.removeprefix("banyan_operator_"): float(value)
+            for name, value in re.findall(r"^(\S+) (\S+)$", page, re.M)}
 
 
 def check_rest(banyan: Banyan):
-    """There comes a time in which three passes go by without any write."""
+    """There comes a time in which five passes go by with no request but those for the Lease."""
     def is_quiet():
-        first = operator_writes(banyan.kubernetes)
-        banyan.wait(lambda: time.sleep(2) or operator_writes(banyan.kubernetes)["passes"] >=
-                    first["passes"] + 3, "three passes")
-        return operator_writes(banyan.kubernetes)["writes"] == first["writes"]
-    banyan.wait(is_quiet, "nothing is written", 60)
+        first = operator_metrics(banyan.kubernetes)
+
+        def grown(name):
+            return operator_metrics(banyan.kubernetes)[name] - first[name]
+        banyan.wait(lambda: grown("passes_total") >= 5, "five passes", 60)
+        return grown("api_requests_total") <= 3
+    banyan.wait(is_quiet, "nothing is requested", 90)
 
 
 @proof(limit_s=900)

@@ -42,7 +42,8 @@ def package_command(words: list[str]) -> int:
     options.add_argument("--prove", action="store_true",
                          help="then try them on bare systems of Debian 12 and 13 (root; minutes)")
     options.add_argument("--previous", type=Path, metavar="DEB",
-                         help="the proofs upgrade from this package, such as the last release")
+                         help="the proofs upgrade from this package, such as the last release, "
+                              "and from the image and the chart beside it")
     options.add_argument("--filter", default="", help="only proofs with this in their name")
     chosen = options.parse_args(words)
     if chosen.previous and not chosen.prove:
@@ -71,6 +72,8 @@ def make_current(image_name: str) -> list[Path]:
 def prove(wanted: str, previous: Path | None = None) -> Tally:
     """Builds the packages and runs the proofs with `wanted` in their names."""
     earlier = previous.read_bytes() if previous else None  # it may lie where the new ones will
+    beside = {path.name: path.read_bytes() for end in ("image.tar", "operator.tgz")
+              if previous and (path := previous.with_name(f"banyan-{end}")).exists()}
     make_current(image.default_name())
     packages.install("prove", "kubernetes")
     if earlier is None:
@@ -78,6 +81,8 @@ def prove(wanted: str, previous: Path | None = None) -> Tally:
     else:
         (FOLDER / "previous").mkdir()
         (FOLDER / "previous/banyan_previous.deb").write_bytes(earlier)
+        for name, content in beside.items():
+            (FOLDER / "previous" / name).write_bytes(content)
     tests = process_tests.discover(sorted(ROOT.glob("tests/packages/*_proof.py")), wanted)
     env = {"BANYAN_PACKAGES": str(FOLDER)}
     jobs = [process_tests.job_of(test, "proofs", env) for test in tests]

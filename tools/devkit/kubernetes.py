@@ -143,6 +143,8 @@ class Kubernetes:
                     "--service-account-issuer=https://kubernetes.default.svc",
                     "--kubelet-preferred-address-types=InternalIP")
         self._await("the API server answers", "/api/v1/namespaces/default")
+        # The controller manager gives up if the API server is not healthy within ten seconds.
+        wait_until(lambda: self.kubectl("get --raw /readyz"), "the API server is ready", 240, 0.3)
         alone = ["--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0"]
         self._start("kube-controller-manager", *alone, "--root-ca-file=api.crt",
                     "--service-account-private-key-file=api.key",
