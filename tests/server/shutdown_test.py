@@ -29,8 +29,9 @@ def test_signals_save_where_saving_is_on(nodes: Nodes):
 
 def test_a_node_with_many_keys_ends_at_once(nodes: Nodes):
     node = nodes.banyan(enable_debug_command="yes")
-    node.call("DEBUG", "POPULATE", "1000000", "key", "200")
-    node.call("SAVE")
+    with node.client(timeout_s=60) as client:
+        client.call("DEBUG", "POPULATE", "1000000", "key", "200")
+        client.call("SAVE")
     node.kill()
     node.start()  # what is loaded lies in memory as it was saved, which is in no order
     ticks = Path(f"/proc/{node.pid}/stat").read_text().rsplit(")")[1].split()[11:13]
