@@ -201,6 +201,10 @@ class OperatorWorld {
   void disturb() {
     stage_.pause(draw_up_to(world_.rng(), 8s));
     if (!has_quorum_) return;
+    if (world_.rng().below(3) == 0) {
+      may_have_spare_claims_ = true;
+      return meddle();
+    }
     const auto& pods = kubernetes_.all(kPod);
     const auto pod = std::next(pods.begin(), static_cast<int>(world_.rng().below(pods.size())));
     note("killing " + pod->first);
@@ -298,6 +302,16 @@ class OperatorWorld {
     set(nullptr);
   }
 
+  // The pods keep running, so the operator can save the keys by replacing them one by one.
+  void delete_claims() {
+    if (copies_ == 1) return;
+    for (const std::string& server : client_.servers())
+      if (world_.rng().below(2) == 0) {
+        note("deleting the claim of " + server);
+        kubernetes_.remove(kubernetes::kClaim.plural, kubernetes::claim_of(server));
+      }
+  }
+
   void hibernate() {
     change({{"hibernate", true}});
     wait_for_reason("Hibernated");
@@ -320,10 +334,11 @@ class OperatorWorld {
     constexpr std::array kMishaps = {&OperatorWorld::meddle,          &OperatorWorld::meddle,
                                      &OperatorWorld::meddle,          &OperatorWorld::create_again,
                                      &OperatorWorld::mistype_setting, &OperatorWorld::switch_over,
-                                     &OperatorWorld::fill_volumes,    &OperatorWorld::hibernate};
+                                     &OperatorWorld::fill_volumes,    &OperatorWorld::hibernate,
+                                     &OperatorWorld::delete_claims};
     client_.is_writing = has_quorum_;
     stage_.pause(1s);
-    (this->*kMishaps[world_.rng().below(kMishaps.size() - (is_ephemeral_ ? 2 : 0))])();
+    (this->*kMishaps[world_.rng().below(kMishaps.size() - (is_ephemeral_ ? 3 : 0))])();
     settle();
     client_.is_writing = true;
   }
@@ -362,7 +377,8 @@ class OperatorWorld {
     const auto pods = std::ssize(kubernetes_.all(kPod));
     if (pods != shards_ * copies_ + (is_cluster_ || copies_ == 1 ? 0 : deploy::kSentinels))
       return stage_.fail("the number of pods is wrong");
-    if (std::ssize(kubernetes_.all(kubernetes::kClaim)) != (is_ephemeral_ ? 0 : pods))
+    const auto spare = std::ssize(kubernetes_.all(kubernetes::kClaim)) - (is_ephemeral_ ? 0 : pods);
+    if (spare < 0 || (spare > 0 && !may_have_spare_claims_))
       return stage_.fail("the number of claims is wrong");
     for (const std::string& name : client_.servers()) {
       const auto replies =
@@ -416,6 +432,7 @@ class OperatorWorld {
   Meddler meddler_{kubernetes_, user_, world_.rng()};
   std::string story_;
   bool is_over_ = false, is_resting_ = false;
+  bool may_have_spare_claims_ = false;  // of a leaving shard whose StatefulSet was deleted
   Instant killed_at_ = {};
   int last_number_ = 0;
 

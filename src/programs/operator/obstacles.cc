@@ -70,7 +70,9 @@ std::string Obstacles::of_pod(const Object& pod) const {
 std::string Obstacles::of_controller(const Object& controller) const {
   if (has_condition(controller, "ReplicaFailure"))
     return reason_in(condition_in(controller, "ReplicaFailure"));
-  return newest_event(controller, true);
+  // A pod cannot be created in the moment in which its old claim goes.
+  const std::string obstacle = newest_event(controller, true);
+  return obstacle.contains("is being deleted") ? "" : obstacle;
 }
 
 std::string Obstacles::newest_event(const Object& object, bool must_be_warning) const {

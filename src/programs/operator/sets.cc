@@ -47,6 +47,11 @@ bool is_outdated(const Object& pod, const Object* set, const std::string& digest
 
 }  // namespace
 
+bool is_losing_volume(const Inventory& inventory, Bytes member) {
+  const Object* const claim = inventory.find(kClaim, claim_of(member));
+  return claim != nullptr && is_deleted(*claim);
+}
+
 // A pod that `kubectl scale` adds is no member, because it has no configuration file. The sets of
 // earlier versions lack the annotation.
 int count_members(const Inventory& inventory, const std::string& set) {
@@ -110,6 +115,7 @@ std::vector<deploy::Member> find_members(const Resource& resource, const Invento
       member.machine = at(*pod, "spec.nodeName").text;
       member.trouble = trouble_of(*pod);
       member.is_outdated =
+          is_losing_volume(inventory, member.name) ||
           is_outdated(*pod, inventory.find(kStatefulSet, resource.name_of(set)), digest);
       if (const std::string& ip = at(*pod, "status.podIP").text; !ip.empty())
         member.reach = operations::address_text(ip, std::to_string(member.port));

@@ -12,6 +12,9 @@ namespace banyan::kubernetes {
 
 inline std::string claim_of(Bytes member) { return "data-" + std::string(member); }
 
+// Whether somebody has deleted the claim of the member, so that its files end with its pod.
+bool is_losing_volume(const Inventory& inventory, Bytes member);
+
 // The number of members that the set of this name has.
 int count_members(const Inventory& inventory, const std::string& set);
 // The wanted sets, and the shards that are leaving. The Sentinels come last.

@@ -63,9 +63,24 @@ Result<> remove_member(Scene& scene, const deploy::Seen& member) {
   return keep_set(scene, set);
 }
 
+// A member whose claim was deleted is restarted, so that it gets a new one while other copies run.
+Result<> check_may_stop(const Scene& scene, const deploy::Seen& member, bool stops_alone) {
+  if (member.is_sentinel || !is_losing_volume(scene.inventory, member.name) ||
+      (stops_alone && deploy::first_where(scene.view, [&](const deploy::Seen& its) {
+         return &its != &member && !its.is_sentinel && its.shard == member.shard && its.is_up();
+       })))
+    return {};
+  return fail(fmt::format(
+      "The claim of {} has been deleted, so its keys would end with its pod. Give it a running "
+      "replica, or delete the pod to accept that.",
+      member.name));
+}
+
 Result<> take(Scene& scene, const Step& step) {
-  if (step.kind == Step::Kind::restart)
+  if (step.kind == Step::Kind::restart) {
+    TRY_DO(check_may_stop(scene, *step.member, true));
     return scene.inventory.remove(kPod, *scene.inventory.find(kPod, step.member->name));
+  }
   if (step.kind == Step::Kind::remove) return remove_member(scene, *step.member);
   if (step.kind != Step::Kind::send) return {};
   TRY_DO(scene.tools.wire.order(step.calls));
@@ -177,6 +192,9 @@ Result<NextStep> keep_workloads(Scene& scene) {
   // A pod that ends would return with the new template, whatever the core decides.
   if (NextStep step = deploy::refuse_losses(scene.view, deploy::losses_of_settings(scene.view)))
     return step;
+  if (scene.description.is_hibernating)
+    for (const deploy::Seen* member : deploy::members_where(scene.view, &deploy::Seen::is_up))
+      TRY_DO(check_may_stop(scene, *member, false));
   if (const auto missed = find_missed_shard(scene.resource, scene.inventory, scene.view))
     scene.sets.push_back(*missed);
   const int writes = scene.inventory.writes();
