@@ -3,7 +3,7 @@
 
 leader   the leading one of two is killed, and frozen, five times each, with etcd and ZooKeeper
 page     100 primaries with two replicas each: how soon they are drawn
-nodes    a cluster of 100 nodes: the CPU that the polls cost them; it needs an idle machine
+nodes    a cluster of 30 nodes: the CPU that the polls cost them; it needs an idle machine
 keys     ten million keys are counted while a client asks the same server
 holds    the longest command of each action of the data browser, by the slow logs of Banyan and
          Redis, with values of 100 MB and ten million keys; it needs 3 GB and an idle machine"""
@@ -68,10 +68,10 @@ def drawing(nodes: Nodes) -> None:
 
 def many_nodes(nodes: Nodes) -> None:
     servers = [nodes.banyan(cluster_enabled="yes", cluster_node_timeout=120_000, threads=1,
-                            repl_diskless_sync_delay=0) for _ in range(100)]
-    join(servers[:50], servers[50:])
+                            repl_diskless_sync_delay=0) for _ in range(30)]
+    join(servers[:15], servers[15:])
     page = start_dashboard(nodes, url_of(servers[0]))
-    wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 100,
+    wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 30,
                "all are found", 60, 0.2)
     rounds = []
     for _ in range(2):
@@ -82,7 +82,7 @@ def many_nodes(nodes: Nodes) -> None:
         time.sleep(2)
     costs = sorted(statistics.mean(each) for each in zip(*rounds))
     print(f"CPU of a node with the dashboard, less that without, in % of a core: median "
-          f"{costs[50]:.3f}, the highest {costs[-1]:.3f}; the dashboard itself {own:.1f}")
+          f"{costs[15]:.3f}, the highest {costs[-1]:.3f}; the dashboard itself {own:.1f}")
 
 
 def many_keys(nodes: Nodes) -> None:
