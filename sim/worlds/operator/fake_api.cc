@@ -1,5 +1,7 @@
 #include "sim/worlds/operator/fake_api.h"
 
+#include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/take_until.h"
@@ -86,9 +88,8 @@ void FakeApi::change(const kubernetes::Kind& kind, const std::string& name, Byte
 }
 
 void FakeApi::erase(Bytes plural, const std::string& name) {
-  const std::string kept = name;
-  objects_[std::string(plural)].erase(kept);
-  on_change(plural, kept);
+  on_change(plural, name);
+  objects_[std::string(plural)].erase(name);
 }
 
 void FakeApi::remove(Bytes plural, const std::string& name) {

@@ -71,10 +71,10 @@ const Object& at(const Object& object, Bytes path, Bytes key) {
 }
 
 const Object& condition_in(const Object& object, Bytes type) {
-  static const Object kNone;
+  static const Object none;
   for (const Object& condition : at(object, "status.conditions").items)
     if (at(condition, "type").text == type) return condition;
-  return kNone;
+  return none;
 }
 
 Texts texts_of(const Object& map) {

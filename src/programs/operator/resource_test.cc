@@ -1,6 +1,8 @@
 // From a spec to what is in effect, and to the pods.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "programs/operator/pods.h"
 #include "programs/operator/record.h"
 
