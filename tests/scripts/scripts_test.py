@@ -73,6 +73,19 @@ def test_a_script_without_end_can_be_ended_beside_other_workers(nodes: Nodes):
     check_ends(nodes, 4)
 
 
+def test_the_command_after_the_end_of_a_long_script_runs(nodes: Nodes):
+    """The workers that answered BUSY may not have noticed the end when the command arrives."""
+    node = nodes.banyan(threads=4, busy_reply_threshold=1)
+    runner, others = node.client(), [node.client() for _ in range(4)]
+    for turn in range(400):
+        other = others[turn % len(others)]
+        runner.send("EVAL", "local k = 'h' .. 'eld' redis.call('GET', k) " + FOR_EVER, 0)
+        wait_until(lambda: error_of(other, "SCRIPT", "KILL") == "", "the script can be ended")
+        assert "Script killed by user" in error_of(runner, "PING")
+        assert other.call("CONFIG", "SET", "busy-reply-threshold", 1) == "OK"
+        assert runner.answer() == "PONG"
+
+
 def test_a_script_may_outlast_a_full_sync_of_its_replica(nodes: Nodes):
     """CVE-2026-23631: the script went on with data that the sync had replaced."""
     for threads in (1, 4):

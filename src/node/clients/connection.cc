@@ -42,7 +42,8 @@ Connection::Connection(WorkerBase& worker, std::unique_ptr<Stream> stream, std::
 
 void Connection::on_readable() {
   const WorkerBase::Inside inside(worker_);
-  if (closing_) return;
+  // While the worker waited at the gate, answer_busy() may have made this client yield.
+  if (closing_ || yielding_) return;
   if (dispatch::Dispatcher* const busy = worker_.busy_dispatcher()) [[unlikely]]
     return answer_busy(*busy);
   if (blocked_ || !pending_.empty()) return receive_more();
@@ -57,7 +58,7 @@ void Connection::on_readable() {
 void Connection::answer_busy(dispatch::Dispatcher& dispatcher) {
   const auto running = worker_.dispatcher().running();
   const bool is_running = running && &running->session == &session_;
-  if (is_running || blocked_ || yielding_) return;
+  if (is_running || blocked_) return;
   if (parser_.gathers_apart()) {
     const std::span<char> room = parser_.room();
     parser_.add(read(room.first(std::min(room.size(), kReadAtOnceMax))));
@@ -104,7 +105,7 @@ void Connection::receive_more() {
   if (closing_) return;
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
-  if (!blocked_ && !parser_.gathers_apart()) run(pending(), true);
+  if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending(), true);
 }
 
 // Applies maxmemory-clients, and returns whether that has closed this client.
@@ -168,7 +169,7 @@ void Connection::drop_pending(std::size_t count) {
 }
 
 void Connection::run(Bytes input, bool in_pending) {
-  CHECK(!blocked_ && !closing_);
+  CHECK(!blocked_ && !yielding_ && !closing_);
   running_bytes_ = in_pending ? 0 : input.size();
   const dispatch::Dispatcher::Outcome outcome = run_with(worker_.dispatcher(), input, in_pending);
   running_bytes_ = 0;
