@@ -12,7 +12,7 @@ namespace banyan::deploy {
 std::vector<Setting> read_settings(const Keys& keys, const Description& description,
                                    Platform platform);
 
-// What a group with Sentinels has, unless its description says otherwise.
+// Returns the lease of a group with Sentinels whose description does not set one.
 inline Setting default_lease() { return {"primary-lease", "1000"}; }
 // The server's default for the setting, or nothing if there is no such setting.
 std::optional<Setting> default_of(Bytes name);

@@ -4,7 +4,7 @@
 namespace banyan::deploy {
 namespace {
 
-// Its volume may come from a group in which it was a replica.
+// The volume of the server may come from a group in which it was a replica.
 NextStep join_single(const View& view) {
   if (NextStep step = wait_for_absent(view)) return step;
   const Seen& server = view.members.front();

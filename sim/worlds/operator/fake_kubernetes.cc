@@ -25,7 +25,7 @@ using kubernetes::uid_of;
 
 constexpr const char* kFiller = "/filler";
 
-// It stands for the name of a ControllerRevision.
+// Returns a text that stands for the name of a ControllerRevision.
 std::string revision_of(const Object& set) {
   return users::sha256_hex(fragment_of(at(set, "spec.template")).text()).substr(0, 8);
 }

@@ -15,7 +15,7 @@ class Meddler {
 
   // Scales, edits, orphans or deletes one object. Returns what it has done.
   std::string meddle();
-  // Whether nothing may be left that has the internal password of the running pods.
+  // Returns whether the internal password of the running pods may have been lost.
   bool has_lost_password() const { return has_lost_password_; }
 
  private:

@@ -5,7 +5,7 @@
 namespace banyan::kubernetes {
 namespace {
 
-// On what holds the data of a server, while those may be only a part of a backup.
+// A server's claim or pod has this annotation while its data may be only a part of a backup.
 constexpr Bytes kRestoringAnnotation = "banyan.example.org/restoring";
 constexpr Bytes kRelayPositionKey = "banyan-relay:1";
 

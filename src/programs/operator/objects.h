@@ -11,12 +11,12 @@
 namespace banyan::kubernetes {
 
 inline constexpr Bytes kRoleLabel = "banyan.example.org/role";
-// On a set: the number of its members, which `kubectl scale` does not change, and the uid of the
-// claim of a member that the operator has just removed.
+// These annotations of a set hold the number of its members, which `kubectl scale` does not change,
+// and the uid of the claim of a member that the operator has just removed.
 inline constexpr Bytes kMembersAnnotation = "banyan.example.org/members";
 inline constexpr Bytes kReleasedAnnotation = "banyan.example.org/released-claim";
 
-// What the claims of a set ask for when they are created.
+// The size and the class that the claims of a set ask for when they are created.
 struct ClaimTemplate {
   std::string size, storage_class;
 };

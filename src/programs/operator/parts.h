@@ -32,21 +32,23 @@ struct Scene {
 
 // routing.cc: the Services, and the labels that they select.
 Result<NextStep> keep_routing(Scene& scene);
-bool leads_to_proxies(const Scene& scene);  // the Service for applications, as it is now
+// Returns whether the Service for applications now leads to the proxies.
+bool leads_to_proxies(const Scene& scene);
 // Returns nothing if a client is served through that Service.
 NextStep try_service(const Scene& scene);
 Result<NextStep> keep_pod_monitor(Scene& scene);
 
 // volumes.cc: the claims.
 Result<NextStep> keep_volumes(Scene& scene);
-// Runs even while the resource is paused, because that is when people scale its sets by hand.
+// Stops Kubernetes from deleting the claims. A pass calls this even while the resource is paused,
+// because that is when people scale its sets by hand.
 Result<> retain_claims(Scene& scene);
 // Writes the StatefulSet, or deletes it without its pods if its claim template is outdated.
 Result<> keep_set(Scene& scene, const Set& set);
 
 // workloads.cc: the members and the programs beside them.
 Result<NextStep> keep_workloads(Scene& scene);
-// The step for a Job that has not completed. `remedy` ends the message if it has failed.
+// Returns the step for a Job that has not completed. `remedy` ends the message if it has failed.
 Step await_job(const Scene& scene, const Object& job, Bytes what, Bytes remedy);
 
 // first_data.cc: the key `start`.

@@ -11,7 +11,8 @@
 
 namespace banyan::kubernetes {
 
-// On a pod, the digest of all that only a restart changes; on other objects, that of their JSON.
+// On a pod, this annotation holds the digest of all that only a restart changes. On other objects,
+// it holds the digest of their JSON.
 inline constexpr Bytes kDigestAnnotation = "banyan.example.org/digest";
 
 // Where pods find the Secrets and the ConfigMap.
@@ -36,7 +37,7 @@ struct Resource : Owner {
   Object spec;
   deploy::Description description;
   std::string cluster_domain;
-  // What all programs read only at their start, beside their templates. A change restarts them.
+  // The programs read this only at their start, so the operator restarts them when it changes.
   std::string start_only = {};
 
   std::string name_of(const Set& set) const;

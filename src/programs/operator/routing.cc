@@ -5,7 +5,7 @@
 namespace banyan::kubernetes {
 namespace {
 
-// On a pod that the Service has left: since when, in milliseconds.
+// On a pod that the Service has left, this annotation holds the time of that in milliseconds.
 constexpr Bytes kDemotedAnnotation = "banyan.example.org/demoted-at";
 
 // The connections that came through the Service would stay on a replica for ever. They are closed

@@ -23,11 +23,11 @@ class Secrets {
   Secrets(Env& env, const Api& api, const Owner& owner, const Log& log, bool is_paused)
       : env_(env), api_(api), owner_(owner), log_(log), is_paused_(is_paused) {}
 
-  // Reads the operator's own two.
+  // Reads the two Secrets that belong to the operator.
   Result<> read();
   const Record& record() const { return record_; }
 
-  // Reads those that the resource names, and generates the passwords that are missing. If a Secret
+  // Reads the Secrets of the resource, and generates the passwords that are missing. If a Secret
   // is unusable and `may_fall_back` is set, the pods keep what they have.
   Result<Goal> read_goal(Resource resource, bool may_fall_back);
   // These use the passwords of the last read_goal().

@@ -1,9 +1,9 @@
 // Watch: reports each change of the objects of one kind. It receives only their metadata.
 //
-// Invariants   While is_on(), each change is reported, at the latest when a connection that has
-//              died silently has run into its deadline. Whenever is_on() changes, a change of all
-//              objects is reported.
-// Threads      The loop's. is_on(): any.
+// Invariants   While is_on() is true, the watch reports each change, at the latest when a dead
+//              connection has run into its deadline. Whenever is_on() changes, the watch reports a
+//              change of all objects.
+// Threads      It runs on the loop's thread, but any thread may call is_on().
 // Failure      It logs a new cause once, and tries again after a pause that grows.
 #pragma once
 
@@ -16,10 +16,10 @@ namespace banyan::kubernetes {
 
 class Watch {
  public:
-  // `object` is null if any of them may have changed.
+  // `object` is null if any object of the kind may have changed.
   using OnChange = std::function<void(const Kind& kind, const Object& object, bool is_edit)>;
 
-  // It must not be destroyed while the loop runs.
+  // A watch must not be destroyed while the loop runs.
   Watch(Loop& loop, ApiConnection& connection, const Kind& kind, std::string space,
         OnChange on_change, Log log);
 
