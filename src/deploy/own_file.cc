@@ -46,13 +46,16 @@ Names listed_in(const SettingValues& values) {
 }
 
 // The own file keeps each line that neither this description nor the previous one determines. A
-// tighter memory limit is left to the core, which measures the data before it sets that.
+// tighter memory limit is left to the core, which measures the data before it sets that. A server
+// that has no voters keeps its durability, because it could not start in quorum mode.
 std::string merge_files(Bytes described, Bytes own) {
   const SettingValues before = values_of(settings_in(own)),
                       next = values_of(settings_in(described));
   const bool keeps_limit = limit_of(next, 0).is_tighter_than(limit_of(before, 0));
+  const bool lacks_voters = next.contains("repl-voters") && !before.contains("repl-voters");
   const auto is_kept = [&](Bytes name) {
-    return name == "repl-voters" || (keeps_limit && is_limit_setting(name));
+    return name == "repl-voters" || (lacks_voters && name == "repl-ack-mode") ||
+           (keeps_limit && is_limit_setting(name));
   };
   Names replaced = listed_in(before), listed = listed_in(next);
   for (const std::string& name : replaced)

@@ -180,6 +180,15 @@ TEST(OwnFile, takes_a_memory_limit_only_if_that_evicts_no_more) {
   EXPECT_EQ(after(kCache, "")["maxmemory-policy"], "");
 }
 
+TEST(OwnFile, does_not_enter_quorum_mode_without_voters) {
+  config::MemoryFiles files;
+  files.contents["/described"] = "port 1\n";
+  ASSERT_TRUE(prepare_own_file(files, "/described", "/own"));
+  files.contents["/described"] = "port 1\nrepl-ack-mode quorum\nrepl-voters a:1 b:1 c:1\n";
+  ASSERT_TRUE(prepare_own_file(files, "/described", "/own"));
+  EXPECT_FALSE(files.contents["/own"].contains("repl-"));
+}
+
 TEST(OwnFile, keeps_the_state_and_added_settings_when_the_description_changes) {
   config::MemoryFiles files;
   files.contents["/described"] = "port 1\ntimeout 5\nrepl-voters a:1\ndescribed-settings timeout\n";
