@@ -91,6 +91,25 @@ def test_a_single_server_grows_takes_requests_hibernates_and_shrinks(nodes: Node
             ["backups", "data-shop-server-0"]
 
 
+@proof(limit_s=900)
+def test_the_data_outlast_a_deleted_claim_and_resources_of_another_kind(nodes: Nodes):
+    with started(nodes) as kubernetes:
+        install_operator(kubernetes, PACKAGES)
+        shop = Banyan(kubernetes, "shop").create(copies=1).wait_ready()
+        with shop.connect(shop.address(), shop.password()) as client:
+            client.call("SET", "kept", 1)
+        kubernetes.kubectl("delete pvc data-shop-server-0 --wait=false")
+        wait_blocked(shop, "Give it a running replica")
+        shop.change(copies=3).wait_ready()
+        for spec, words in (({"mode": "cluster"}, "have the data of a group"),
+                            ({"durability": "quorum"}, "has the durability async"), ({}, None)):
+            kubernetes.kubectl("delete banyan shop --cascade=foreground")
+            shop = Banyan(kubernetes, "shop").create(copies=3, **spec)
+            wait_blocked(shop, words) if words else shop.wait_ready()
+        with shop.connect(shop.address(), shop.password()) as client:
+            assert client.call("GET", "kept") == b"1"
+
+
 def check_schema(kubernetes: Kubernetes):
     for spec, words in (
             ({"memory": "lots"}, "spec.memory"), ({"memory": 5}, "spec.memory"),
@@ -127,7 +146,8 @@ def test_a_cache_without_volumes_has_its_services_and_says_why_it_is_blocked(nod
                            port=service["spec"]["ports"][0]["nodePort"]) as outside:
             outside.call("SET", "kept", 1)
         for key, wrong, words in (("image", "localhost/none:1", "Image"),
-                                  ("pods", {"priorityClassName": "none"}, "no PriorityClass")):
+                                  ("pods", {"priorityClassName": "none"}, "no PriorityClass"),
+                                  ("pods", {"serviceAccountName": "none"}, "serviceaccount")):
             wait_blocked(cache.change(**{key: wrong}), words)
             cache.change(**{key: None}).wait_ready()
         before = cache.pods("server")
@@ -212,13 +232,14 @@ def test_a_helm_upgrade_takes_over_the_resources_of_the_previous_operator(nodes:
 
 
 def resident_bytes(program):
-    total = 0
+    """The peak of the largest process of this program. Other tests may be running it too."""
+    largest = 0
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             if (process / "cmdline").read_bytes().startswith(program):
                 peak = re.findall(r"VmHWM:\s+(\d+) kB", (process / "status").read_text())
-                total += int(peak[0]) << 10
-    return total
+                largest = max(largest, int(peak[0]) << 10)
+    return largest
 
 
 @proof(limit_s=900)

@@ -56,7 +56,8 @@ class Pass {
   void conclude() {
     std::vector<Bytes> blockers;
     for (const Step& step : steps_)
-      if (step.kind == Step::Kind::blocked) blockers.push_back(step.text);
+      if (step.kind == Step::Kind::blocked && std::ranges::count(blockers, step.text) == 0)
+        blockers.push_back(step.text);
     report_.is_hibernated = report_.is_hibernated && steps_.size() == 1;
     if (steps_.empty()) steps_.push_back({.text = "The servers are as described."});
     report_.kind = blockers.empty() ? steps_.front().kind : Step::Kind::blocked;

@@ -157,7 +157,7 @@ std::array<const Object*, 2> given_for(const Resource& resource, const Pod& pod)
 }
 
 // The keys of `pods` take the place of ours, and those of the pod's role the place of both.
-Fragment spec_of(const Resource& resource, const Pod& pod) {
+std::map<std::string, Fragment> spec_of(const Resource& resource, const Pod& pod) {
   std::vector<Fragment> volumes;
   for (const Mount& mount : pod.mounts)
     if (mount.source != Fragment()) volumes.push_back(mount.source);
@@ -182,7 +182,7 @@ Fragment spec_of(const Resource& resource, const Pod& pod) {
   fields["volumes"] = Fragment(volumes);
   fields["containers"] =
       Fragment(array({[&](json::Writer& out) { write_container(out, resource, pod); }}));
-  return fragment_of(fields);
+  return fields;
 }
 
 Texts with_given(const Resource& resource, const Pod& pod, Bytes key, Texts texts) {
@@ -192,18 +192,22 @@ Texts with_given(const Resource& resource, const Pod& pod, Bytes key, Texts text
 }
 
 PodTemplate template_of(const Resource& resource, const Pod& pod) {
-  const Fragment spec = spec_of(resource, pod);
+  std::map<std::string, Fragment> spec = spec_of(resource, pod);
   Texts labels = with_given(resource, pod, "labels", pod.labels);
   labels.emplace("app.kubernetes.io/name", "banyan");
   Texts annotations = with_given(resource, pod, "annotations", {});
   const std::string digest =
-      users::sha256_hex(json::write(array({spec, fragment_of(labels), fragment_of(annotations),
-                                           json::bytes(pod.start_only)})))
+      users::sha256_hex(json::write(array({fragment_of(spec), fragment_of(labels),
+                                           fragment_of(annotations), json::bytes(pod.start_only)})))
           .substr(0, 16);
   annotations[std::string(kDigestAnnotation)] = digest;
+  // Kubernetes copies the account into this deprecated field, and back if the first is removed. It
+  // removes both only if we have written both.
+  if (const auto account = spec.find("serviceAccountName"); account != spec.end())
+    spec["serviceAccount"] = account->second;
   return {Fragment(object({{"metadata", object({{"labels", fragment_of(labels)},
                                                 {"annotations", fragment_of(annotations)}})},
-                           {"spec", spec}})),
+                           {"spec", fragment_of(spec)}})),
           digest};
 }
 

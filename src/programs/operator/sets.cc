@@ -52,6 +52,13 @@ bool is_losing_volume(const Inventory& inventory, Bytes member) {
   return claim != nullptr && is_deleted(*claim);
 }
 
+std::string lone_volume_warning(Bytes member) {
+  return fmt::format(
+      "The claim of {} has been deleted, so its keys would end with its pod. Give it a running "
+      "replica, or delete the pod to accept that.",
+      member);
+}
+
 // A pod that `kubectl scale` adds is no member, because it has no configuration file. The sets of
 // earlier versions lack the annotation.
 int count_members(const Inventory& inventory, const std::string& set) {
@@ -115,7 +122,7 @@ std::vector<deploy::Member> find_members(const Resource& resource, const Invento
       member.machine = at(*pod, "spec.nodeName").text;
       member.trouble = trouble_of(*pod);
       member.is_outdated =
-          is_losing_volume(inventory, member.name) ||
+          (set.members > 1 && is_losing_volume(inventory, member.name)) ||
           is_outdated(*pod, inventory.find(kStatefulSet, resource.name_of(set)), digest);
       if (const std::string& ip = at(*pod, "status.podIP").text; !ip.empty())
         member.reach = operations::address_text(ip, std::to_string(member.port));

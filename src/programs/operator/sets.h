@@ -14,6 +14,8 @@ inline std::string claim_of(Bytes member) { return "data-" + std::string(member)
 
 // Whether somebody has deleted the claim of the member, so that its files end with its pod.
 bool is_losing_volume(const Inventory& inventory, Bytes member);
+// Returns the sentences for the status while such a member has the only copy of its keys.
+std::string lone_volume_warning(Bytes member);
 
 // The number of members that the set of this name has.
 int count_members(const Inventory& inventory, const std::string& set);

@@ -70,10 +70,23 @@ Result<> check_may_stop(const Scene& scene, const deploy::Seen& member, bool sto
          return &its != &member && !its.is_sentinel && its.shard == member.shard && its.is_up();
        })))
     return {};
-  return fail(fmt::format(
-      "The claim of {} has been deleted, so its keys would end with its pod. Give it a running "
-      "replica, or delete the pod to accept that.",
-      member.name));
+  return fail(lone_volume_warning(member.name));
+}
+
+// A resource that is created again in another mode would start empty beside its data.
+NextStep refuse_other_mode(const Scene& scene) {
+  const bool is_cluster = scene.description.is_cluster;
+  const std::string prefix = claim_of(scene.resource.name_for(is_cluster ? "shard" : "server"));
+  std::vector<const Object*> claims = scene.inventory.all(kClaim, "server");
+  std::erase_if(claims, [](const Object* claim) { return is_deleted(*claim); });
+  const auto is_of_mode = [&](const Object* claim) { return name_of(*claim).starts_with(prefix); };
+  if (claims.empty() || !scene.inventory.all(kStatefulSet).empty() ||
+      std::ranges::any_of(claims, is_of_mode))
+    return std::nullopt;
+  return make_step(Step::Kind::blocked,
+                   "Claims such as {} have the data of a {}. Create the resource in that mode, or "
+                   "delete these claims.",
+                   name_of(*claims.front()), is_cluster ? "group" : "cluster");
 }
 
 Result<> take(Scene& scene, const Step& step) {
@@ -185,10 +198,12 @@ Step await_job(const Scene& scene, const Object& job, Bytes what, Bytes remedy) 
   std::string cause = "see the log of its pod.";
   for (const Object* pod : scene.inventory.all(kPod, at(job, "metadata.labels", kPartLabel).text))
     if (std::string words = last_words_of(*pod); !words.empty()) cause = std::move(words);
+  if (!cause.ends_with('.')) cause += '.';
   return make_step(Step::Kind::blocked, "The {} has failed: {} {}", what, cause, remedy);
 }
 
 Result<NextStep> keep_workloads(Scene& scene) {
+  if (NextStep step = refuse_other_mode(scene)) return step;
   // A pod that ends would return with the new template, whatever the core decides.
   if (NextStep step = deploy::refuse_losses(scene.view, deploy::losses_of_settings(scene.view)))
     return step;
