@@ -103,12 +103,14 @@ NextStep reshape_cluster(const View& view) {
   return removal_of(*leavers.back());
 }
 
-// The primaries hold the elections, so a machine that has most of them must not fail.
+// The primaries hold the elections, so a machine that has most of them must not fail. A primary
+// that was requested stays, because the request would otherwise be carried out again and again.
 NextStep spread_primaries(const View& view) {
   for (const Seen* primary : members_where(view, owns_slots))
     if (const Seen* const successor = successor_of(view, *primary);
-        successor != nullptr && count_primaries_on(view, primary->machine) >
-                                    count_primaries_on(view, successor->machine) + 1)
+        successor != nullptr && primary->name != view.description.requests.switchover &&
+        count_primaries_on(view, primary->machine) >
+            count_primaries_on(view, successor->machine) + 1)
       return hand_over_shard(view, *primary);
   return std::nullopt;
 }
