@@ -87,6 +87,12 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
   const auto is_missing = [&](const KeyView& key) {
     return action_for(key, offset) != KeyAction::apply;
   };
+  if (unsure_.strays().may_have_any() && builds_on_stray()) [[unlikely]]
+    for (std::size_t i = 0; i < applied_.size(); ++i) {
+      if (!applied_[i]) continue;
+      unsure_.add(use_.changed[i]);
+      unsure_.strays().on_copied(use_.changed[i]);
+    }
   const bool is_own_input = use_.changed.size() == 1 && use_.inputs == use_.changed;
   const bool lacks_input = use_.reads_by_pattern
                                ? !filter_.keys.empty() || !unsure_.is_empty() ||
@@ -104,6 +110,15 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
   if (!is_too_wide && !lacks_input) return is_own_input ? void() : mark_derived_keys_unsure();
   for (std::size_t i = 0; i < applied_.size(); ++i)
     if (applied_[i]) unsure_.add(use_.changed[i]);
+}
+
+// Commands such as SETNX, COPY and RENAMENX also depend on the absence of a key that they write.
+bool ChangeSorter::builds_on_stray() const {
+  constexpr Bytes kUnconditional[] = {"set", "setex", "psetex", "mset", "del", "unlink"};
+  if (use_.inputs.empty() && std::ranges::count(kUnconditional, use_.name) != 0) return false;
+  const auto is_stray = [this](const KeyView& key) { return unsure_.strays().may_contain(key); };
+  return use_.reads_by_pattern || std::ranges::any_of(use_.inputs, is_stray) ||
+         std::ranges::any_of(use_.changed, is_stray);
 }
 
 void ChangeSorter::mark_derived_keys_unsure() {

@@ -44,6 +44,7 @@ class ChangeSorter {
   KeyAction action_for(const KeyView& key, std::int64_t offset) const;
   Loss take_keyless(const Command& command, bool was_sent);
   void take_keyed(const Command& command, std::int64_t offset, bool was_sent);
+  bool builds_on_stray() const;
   void mark_derived_keys_unsure();
 
   Output& output_;

@@ -51,7 +51,10 @@ void Copier::begin(Layout layout) {
   for (const ShardProgress& shard : found_.shards)
     if (shard.name.empty() != layout_->has_all_shards) add(shard, found_.may_be_ahead);
   marks_ = {present()};
-  noted_ = {.shards = found_.shards, .filter = found_.filter, .differs = found_.differs};
+  noted_ = {.shards = found_.shards,
+            .filter = found_.filter,
+            .differs = found_.differs,
+            .has_strays = found_.has_strays};
 }
 
 Shard& Copier::add(ShardProgress from, bool may_be_ahead) {
@@ -140,6 +143,11 @@ void Copier::on_unsure(const KeyView& key) {
   wake();
 }
 
+void Copier::on_listed(const KeyView& key) {
+  if (settings_.filter.wants_key(key)) unsure_.look_for(key);
+  wake();
+}
+
 void Copier::compare(const KeyView& key) {
   if (!settings_.filter.wants_key(key)) return;
   unsure_.compare(key);
@@ -170,6 +178,8 @@ bool Copier::route(std::deque<WantedKey> requests) {
     } else if (layout_->has_all_shards || shards_.empty() || !shards_.front().claim() ||
                shards_.front().tenure().is_moving(slot)) {
       parked_.push_back(std::move(wanted));
+    } else if (wanted.use == WantedKey::Use::existence) {
+      unsure_.strays().on_answer(view_of(wanted.key), false);
     } else if (!unsure_.is_replaced(wanted)) {
       // The key has moved out of the only shard that is followed. On a target server, another relay
       // is now responsible for it.
@@ -235,13 +245,16 @@ void Copier::add_mark(Mark mark) {
 
 Progress Copier::settle(const Mark& present) {
   while (marks_.size() > 1 && !unsure_.has_generation(0, marks_[1].generation)) marks_.pop_front();
-  Progress progress{.filter = settings_.filter.checksum(), .differs = !difference().empty()};
+  Progress progress{.filter = settings_.filter.checksum(),
+                    .differs = !difference().empty(),
+                    .has_strays = unsure_.strays().may_have_any()};
   for (const auto& [earlier, history] : marks_.front().entries) {
     ShardProgress& shard = progress.shards.emplace_back(earlier);
     const auto now = std::ranges::find(present.entries, shard.name,
                                        [](const Mark::Entry& each) { return each.progress.name; });
     const bool goes_on = now != present.entries.end() && now->history == history &&
                          now->progress.settled && shard.settled;
+    if (now != present.entries.end()) shard.after = now->progress.after;
     shard.sent = 0;
     if (!goes_on) {
       shard.settled.reset();

@@ -87,6 +87,8 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
   void on_notice(const std::string& text) override { listener_.on_notice(text); }
   void on_difference(const std::string& why) override;
   void on_unsure(const KeyView& key) override;
+  void on_listed(const KeyView& key) override;
+  StrayKeys& strays() override { return unsure_.strays(); }
   void on_discarded(const SlotSet& slots) override;
   void on_position_mismatch() override;
 

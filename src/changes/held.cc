@@ -114,12 +114,9 @@ std::uint64_t checksum_of(const store::Entry& entry) {
 
 }  // namespace
 
-Result<persist::RdbKey> as_rdb_key(Bytes name, const Held& held) {
+Result<persist::DumpedKey> as_rdb_key(Bytes name, const Held& held) {
   TRY(const persist::DumpedValue value, persist::parse_dump(held.dump, false));
-  return persist::RdbKey{.key = name,
-                         .type = value.type,
-                         .meta = {.expires_at = held.expires_at},
-                         .payload = value.payload};
+  return value.as_key(name, held.expires_at);
 }
 
 // A value that cannot be loaded, such as that of a module, is hashed as raw bytes.

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/time.h"
-#include "data/persist/rdb_parser.h"
+#include "data/persist/dump.h"
 
 namespace banyan::changes {
 
@@ -19,7 +19,7 @@ struct Held {
 
 // Returns the key in the form that it has in a snapshot. The key must exist, and the result holds
 // views of the arguments.
-Result<persist::RdbKey> as_rdb_key(Bytes name, const Held& held);
+Result<persist::DumpedKey> as_rdb_key(Bytes name, const Held& held);
 
 // A checksum of the whole value in a dump. It does not depend on how the value is encoded, on the
 // order of a set or hash, or on the times that a stream keeps for its consumers. It is zero for an

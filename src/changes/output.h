@@ -13,6 +13,7 @@
 #include "changes/changed_keys.h"
 #include "changes/held.h"
 #include "changes/progress.h"
+#include "changes/stray_keys.h"
 
 namespace banyan::changes {
 
@@ -37,6 +38,9 @@ class OutputOwner {
   virtual void on_difference(const std::string& why) = 0;
   // The target's copy of the key may differ from the source's.
   virtual void on_unsure(const KeyView& key) = 0;
+  // The target has this key, which is stray unless the source has it too.
+  virtual void on_listed(const KeyView& key) = 0;
+  virtual StrayKeys& strays() = 0;
   virtual bool takes_more_keys() const = 0;
   // The target has discarded all keys of these slots.
   virtual void on_discarded(const SlotSet& slots) = 0;
@@ -78,6 +82,8 @@ class Output {
   // True if the target executes the commands. It must then receive no commands for keys that it is
   // not meant to have.
   virtual bool is_server() const = 0;
+  // Returns the name of this run (see upstream_relays.h), or nothing if the target is no server.
+  virtual Bytes run() const { return {}; }
   // Returns true if changes that were already added may still make keys unsure.
   virtual bool may_doubt() const { return false; }
   // Returns the number of bytes that were added and have not been sent.

@@ -1,6 +1,7 @@
 #include "changes/progress.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -48,6 +49,11 @@ bool take_setting(Bytes word, ShardProgress& shard, Progress& whole) {
     return true;
   }
   if (name == "differs") return whole.differs = word == "yes";
+  if (name == "strays") return whole.has_strays = word == "yes";
+  if (name == "after") {
+    while (!word.empty()) shard.after.emplace_back(take_until(word, ','));
+    return !shard.after.empty() && std::ranges::none_of(shard.after, &std::string::empty);
+  }
   if (name != "shard" && name != "writer" && name != "filter") return false;
   (name == "shard" ? shard.name : name == "writer" ? whole.writer : whole.filter) = word;
   return true;
@@ -104,8 +110,10 @@ std::string to_text(const Progress& progress) {
     if (shard.sent != 0) text += fmt::format(" sent={}", shard.sent);
     if (!shard.name.empty()) text += " shard=" + shard.name;
     if (shard.slots) text += " slots=" + to_text(*shard.slots);
+    if (!shard.after.empty()) text += fmt::format(" after={}", fmt::join(shard.after, ","));
     if (is_first && !progress.filter.empty()) text += " filter=" + progress.filter;
     if (is_first && progress.differs) text += " differs=yes";
+    if (is_first && progress.has_strays) text += " strays=yes";
     if (is_first && progress.expiring)
       text += fmt::format(" expiring={}",
                           kExpiringNames.at(static_cast<std::size_t>(*progress.expiring)));

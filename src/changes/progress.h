@@ -5,7 +5,9 @@
 //   none [shard=...] [slots=...]                       the shard has no complete snapshot yet
 //
 // The first line also has filter=CHECKSUM if there is a filter. On a target server, it has
-// expiring=none|keys|fields, differs=yes after a difference, and writer=TOKEN.
+// expiring=none|keys|fields, differs=yes after a difference, strays=yes while the target may have
+// keys that the source lacks, and writer=TOKEN. There, a line also has after=RUN,RUN if other
+// relays have written to the shard (see upstream_relays.h).
 //
 // Vocabulary   A change is *settled* when it has reached the target, and every key that it may have
 //              left different there has been copied again. A restart resumes after the settled
@@ -34,6 +36,7 @@ struct ShardProgress {
   std::optional<StreamPosition> settled{};
   std::int64_t sent = 0;            // zero unless it is beyond `settled`
   std::optional<SlotRuns> slots{};  // the slots that the shard owned at `settled`
+  std::vector<std::string> after{};
   bool operator==(const ShardProgress&) const = default;
 };
 
@@ -45,6 +48,7 @@ struct Progress {
   std::optional<Expiring> expiring{};
   std::string filter{};  // Filter::checksum()
   bool differs = false;  // the target differs from the source until the next snapshot
+  bool has_strays = false;
   std::string writer{};  // a token that differs for each write
   // The target may have an unknown number of lines beyond `settled`. This flag is not part of the
   // text form.

@@ -21,14 +21,12 @@ using resp::Value;
 
 // Returns the key of a RESTORE whose payload may be too new for the target to read. Primaries
 // replicate its expiry as an absolute time.
-std::optional<persist::RdbKey> newer_restore(Bytes name, std::span<const Bytes> words) {
+std::optional<persist::DumpedKey> newer_restore(Bytes name, std::span<const Bytes> words) {
   if (!name.starts_with("restore")) return std::nullopt;
   const auto value = persist::parse_dump(words[3], false);
   if (!value || value->version <= persist::kRdbVersionWritten) return std::nullopt;
-  persist::RdbKey key{.key = words[1], .type = value->type, .meta = {}, .payload = value->payload};
-  if (const UnixMs expiry = parse_int(words[2]).value_or(0); expiry > 0)
-    key.meta.expires_at = expiry;
-  return key;
+  const UnixMs expiry = parse_int(words[2]).value_or(0);
+  return value->as_key(words[1], expiry > 0 ? std::optional(expiry) : std::nullopt);
 }
 
 // Redis 8 and Valkey 9 replicate HINCRBYFLOAT as HSETEX key [KEEPTTL] FIELDS 1 field value, which

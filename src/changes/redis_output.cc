@@ -28,7 +28,8 @@ RedisOutput::RedisOutput(Env& env, OutputOwner& owner, Settings settings)
       token_(random_hex(env, 12)),
       router_(loop_, settings_.target, random_seed(env)),
       line_(router_),
-      search_(loop_, router_, owner, {home(), key_}) {}
+      search_(loop_, router_, owner, {home(), key_}),
+      stray_search_(loop_, router_, owner, {home(), key_}) {}
 
 void RedisOutput::start(Found found) {
   found_ = std::move(found);
@@ -39,11 +40,17 @@ void RedisOutput::start(Found found) {
 
 void RedisOutput::begin_snapshot(const Part& part, Bytes history) {
   new_histories_.emplace_back(history);
-  if (!settings_.empties_target) return;
+  const bool is_first = filled_by_ && filled_by_->insert(part.shard).second;
+  if (!settings_.empties_target) return is_first ? void() : find_strays(part);
   // If each shard of a cluster has its own relay, the others write other slots. A relay of a whole
   // cluster cannot assume that, because the other relays of its target may write any key.
   if (!part.slots.empty()) return doubts_.push_back({part, part.shard.empty()});
   is_clearing_due_ = true;
+}
+
+// The target of a slot move has no keys in the slots that are copied.
+void RedisOutput::find_strays(Part part) {
+  if (!settings_.permit) stray_search_.find_strays(std::move(part));
 }
 
 // The target is flushed only after the snapshot has proved to be readable.
@@ -73,6 +80,8 @@ void RedisOutput::add(Bytes, const Change& change) {
 void RedisOutput::doubt(const Part& part, bool is_certain) {
   if (is_certain || settings_.empties_target)
     doubts_.push_back({part, is_certain || part.shard.empty()});
+  else
+    find_strays(part);
 }
 
 bool RedisOutput::may_doubt() const {
@@ -84,7 +93,7 @@ bool RedisOutput::may_doubt() const {
 void RedisOutput::send(Progress progress, bool, Done done) {
   CHECK(has_position_ && !pending_);  // Otherwise the batch in flight would be lost.
   progress.expiring = batch_.expiring();
-  progress.writer = fmt::format("{}.{}", token_, ++batches_);
+  progress.writer = fmt::format("{}.{}", run_, ++batches_);
   const bool flushes = std::exchange(flushes_, false);
   pending_ = {.batch = std::exchange(batch_, RedisBatch(batch_.expiring(), may_probe_)),
               .record = to_text(progress),
@@ -94,6 +103,7 @@ void RedisOutput::send(Progress progress, bool, Done done) {
   pending_->batch.add_own(home(), {"SET", key_, pending_->record});
   if (!flushes) return go_on();
   search_.find_others([this](bool is_alone) {
+    if (!is_alone) find_strays({});
     pending_->flushes = is_alone;
     pending_->is_ready = true;
     go_on();
@@ -194,7 +204,9 @@ void RedisOutput::on_delivered(std::span<const Value> results) {
   if (!findings.difference.empty())
     owner_.on_difference("a command failed, so the target differs from the source: " +
                          findings.difference);
-  for (Doubt& doubt : left.doubts) search_.find_keys(std::move(doubt.part), doubt.is_forced);
+  for (Doubt& doubt : left.doubts)
+    search_.find_keys(std::move(doubt.part), doubt.is_forced,
+                      [this](Part part) { find_strays(std::move(part)); });
   go_on();
   owner_.on_recovered();
   left.done(!search_.is_busy());
@@ -211,7 +223,8 @@ void RedisOutput::poll() {
     last_database_ = home();
     session_ = router_.open_session(router_.all_places().front());
   }
-  if (!has_position_) questions.add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
+  if (!has_position_)
+    questions.add({"INFO", "keyspace"}).add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
   questions.add({"WATCH", key_}).add({"GET", key_});
   ask(std::move(questions), &RedisOutput::on_polled);
 }
@@ -223,6 +236,11 @@ void RedisOutput::on_polled(const Replies& replies) {
   const std::string& record = replies.back().text;
   if (!has_position_) {
     may_probe_ = std::ranges::none_of(std::span(replies).last(4), is_forbidden);
+    if (const Value& keyspace = replies.front();
+        !keyspace.is_error() && !keyspace.text.contains("keys="))
+      filled_by_.emplace();
+    else
+      filled_by_.reset();
     return on_first_poll(record);
   }
   if (pending_ && record == pending_->record) return on_delivered({});
@@ -239,6 +257,9 @@ void RedisOutput::on_first_poll(const std::string& record) {
   rival_until_ = {};
   has_position_ = true;
   const Progress progress = parse_progress(record).value_or(Progress{});
+  run_ =
+      fmt::format("{}.{}", progress.writer.empty() ? token_ : id_of_relay(progress.writer), token_);
+  if (progress.has_strays) find_strays({});
   // If the record does not state what can expire, the target may hold any data, including keys that
   // expire.
   const Expiring unknown = progress.shards.empty() ? Expiring::none : Expiring::keys;
@@ -257,12 +278,14 @@ void RedisOutput::on_unexpected_record(const std::string& record) {
     return owner_.on_fatal_error({Errc::err, record.empty()
                                                  ? "the target was flushed"
                                                  : "another copy to the same target has begun"});
-  const bool is_rival = !record.empty() && !record.contains(token_);
+  const bool is_rival = !record.empty() && !record.contains(" writer=" + run_ + '.');
   has_position_ = flushes_ = is_clearing_due_ = false;
   batch_ = RedisBatch();
   doubts_.clear();
   pending_.reset();
   search_.cancel();
+  stray_search_.cancel();
+  filled_by_.reset();
   record_ = record;
   owner_.on_position_mismatch();
   if (is_rival) {

@@ -12,6 +12,7 @@
 // Threads       The loop's thread.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "changes/output.h"
@@ -51,6 +52,7 @@ class RedisOutput final : public Output {
   void doubt(const Part& part, bool is_certain) override;
 
   bool is_server() const override { return true; }
+  Bytes run() const override { return run_; }
   bool may_doubt() const override;
   std::size_t size() const override { return batch_.size() + doubts_.size() + (flushes_ ? 1 : 0); }
   void send(Progress progress, bool noted, Done done) override;
@@ -70,6 +72,7 @@ class RedisOutput final : public Output {
   };
 
   void clear_if_due();
+  void find_strays(Part part);
   void go_on();
   void ask(Questions questions, void (RedisOutput::*take)(const Replies&));
   void poll();
@@ -89,7 +92,7 @@ class RedisOutput final : public Output {
   const std::string key_, token_;
   client::Router router_;
   RoutedLine line_;
-  TargetSearch search_;
+  TargetSearch search_, stray_search_;
   client::SessionId session_ = client::SessionId::none;
   // The session is watching the progress key, which held `record_` when the watch began.
   bool is_watching_ = false;
@@ -100,7 +103,10 @@ class RedisOutput final : public Output {
 
   bool has_position_ = false;  // the owner has resumed from the progress in the key
   std::string record_;         // the last known value of the progress key
-  Instant rival_until_{};      // another relay is assumed to be active until then
+  std::string run_;            // see upstream_relays.h
+  // If the target was empty at the start, the shards that have written to it since.
+  std::optional<std::set<std::string>> filled_by_;
+  Instant rival_until_{};  // another relay is assumed to be active until then
   std::uint64_t batches_ = 0;
   bool may_probe_ = true;
 

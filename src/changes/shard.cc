@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "changes/upstream_relays.h"
 #include "topology/slot_map.h"
 
 namespace banyan::changes {
@@ -40,6 +41,8 @@ Shard::Shard(const Context& context, Counters& counters, ShardProgress from, boo
                    },
                .on_refused =
                    [this](const WantedKey& wanted, Bytes error) {
+                     if (wanted.use == WantedKey::Use::existence)
+                       return context_.unsure.strays().on_answer(view_of(wanted.key), false);
                      context_.unsure.remove(view_of(wanted.key));
                      context_.owner.on_difference(
                          "keys may differ on the target, because the source refuses to return "
@@ -49,6 +52,7 @@ Shard::Shard(const Context& context, Counters& counters, ShardProgress from, boo
       polls_(context.loop, context.settings.login, kShardRequestTimeout),
       walks_(context.loop, context.settings.login, kShardRequestTimeout),
       offsets_(context.loop, context.settings.login, kShardRequestTimeout),
+      after_(std::move(from.after)),
       sent_(from.sent),
       trusts_first_claim_(!from.slots) {
   if (from.settled) {
@@ -84,7 +88,7 @@ void Shard::follow(const Address& primary) {
 }
 
 void Shard::start_over(const std::string& why) {
-  log_notice("a new snapshot is needed, because " + why);
+  if (!is_in_circle_) log_notice("a new snapshot is needed, because " + why);
   history_ = ++counters_.histories;
   sent_ = 0;
   ahead_until_.reset();
@@ -113,7 +117,7 @@ void Shard::check_link() {
   if (is_repeating() && follower_->position()->at.replid != resumed_id_)
     start_over("the target may have changes that the new primary lacks");
   // The keys of a snapshot cannot be filtered by slot until the primary's claim is known.
-  if (primary_ && (has_polled_ || !has_slots())) follower_->follow(*primary_);
+  if (primary_ && !is_in_circle_ && (has_polled_ || !has_slots())) follower_->follow(*primary_);
   if (std::exchange(link_number_, follower_->link_number()) == follower_->link_number()) return;
   values_.start_again();
   polls_.cancel();
@@ -162,7 +166,9 @@ void Shard::place_values() {
         !has_slots() || tenure_.owns(topology::slot_of(wanted.key.key, tenure_.size()));
     if (!is_ours || (!gives_values && value->offset != offset)) {
       context_.owner.on_elsewhere(std::move(wanted));
-    } else if (wanted.is_compared) {
+    } else if (wanted.use == WantedKey::Use::existence) {
+      context_.unsure.strays().on_answer(view_of(wanted.key), value->held.dump.empty());
+    } else if (wanted.use == WantedKey::Use::comparison) {
       context_.unsure.on_compared(view_of(wanted.key), value->held.dump.size());
       context_.output.compare(std::move(wanted.key), std::move(value->held));
     } else if (!context_.unsure.is_replaced(wanted)) {
@@ -182,7 +188,7 @@ void Shard::add_value(const WantedKey& wanted, const Held& held) {
 }
 
 ShardProgress Shard::progress() const {
-  ShardProgress progress{.name = name_, .settled = follower_->position()};
+  ShardProgress progress{.name = name_, .settled = follower_->position(), .after = after_};
   if (!needs_snapshot_.empty()) progress.settled.reset();
   if (progress.settled && sent_ > progress.settled->at.offset) progress.sent = sent_;
   // Where possible, the position file of a single shard keeps the format that earlier versions can
@@ -194,6 +200,9 @@ ShardProgress Shard::progress() const {
 }
 
 std::string Shard::trouble() const {
+  if (is_in_circle_)
+    return "another relay is copying from the target to the source, so this one has stopped; end "
+           "one of them, and restart the other";
   if (!poll_trouble_.empty()) return poll_trouble_;
   if (!values_.trouble().empty()) return "cannot read values from the source: " + values_.trouble();
   return follower_->is_streaming() || follower_->is_copying() ? "" : link_trouble_;
@@ -207,6 +216,7 @@ void Shard::on_snapshot_begin() {
   last_snapshot_ = ++counters_.snapshots;
   sent_ = last_line_ = 0;
   ahead_until_.reset();
+  after_.clear();
   lag_ = {};
   const SlotSet unseen = tenure_.on_snapshot(follower_->offset());
   context_.output.begin_snapshot(part(tenure_.owned()), follower_->offered_id());
@@ -215,6 +225,7 @@ void Shard::on_snapshot_begin() {
 
 void Shard::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
   DCHECK(!follower_->position());  // A restart must not resume inside a snapshot.
+  if (!context_.output.run().empty()) add_runs(after_, runs_behind(key));
   if (!context_.settings.filter.wants_key({database, key.key})) return;
   if (has_slots() && !tenure_.owns(topology::slot_of(key.key, tenure_.size()))) return;
   ++counters_.snapshot_keys;
@@ -233,9 +244,31 @@ void Shard::on_snapshot_end(const StreamPosition& at) {
   context_.output.end_snapshot(name_, at);
 }
 
+// Two relays may copy different keys in opposite directions, so only wanted keys count.
+bool Shard::is_from_target(const Change& change) {
+  const std::vector<std::string> runs = runs_behind(change);
+  const Bytes own = context_.output.run();
+  if (runs.empty() || own.empty()) [[likely]]
+    return false;
+  add_runs(after_, runs);
+  const auto found = std::ranges::find(runs, id_of_relay(own), id_of_relay);
+  const auto is_wanted = [this](const Command& command) {
+    return std::ranges::any_of(changed_keys(command), [this](const KeyView& key) {
+      return context_.settings.filter.wants_key(key);
+    });
+  };
+  if (found == runs.end() || std::ranges::none_of(change.commands, is_wanted)) return false;
+  is_in_circle_ = *found == own;
+  return true;
+}
+
 void Shard::on_change(const Change& change) {
   // The position may be saved at any time, so it must not be ahead of what the output has received.
   DCHECK(follower_->offset() < change.offset);
+  if (is_from_target(change)) [[unlikely]] {
+    needs_snapshot_ = "another relay has copied from the target to the source in the meantime";
+    return;
+  }
   ++counters_.changes;
   const ChangeSorter::Loss loss = sorter_.take(change, change.offset <= sent_);
   if (loss.needs_snapshot && context_.settings.shares_target)

@@ -4,7 +4,8 @@
 // How it works  If the source has slots, a change waits until a later *poll* has asked the primary
 //               which slots it owns. The SlotTenure then decides what to do with the change.
 // Invariants    The target may hold changes from an earlier run. The Shard never continues them
-//               with another history, which could lack them, but requests a snapshot instead.
+//               with another history, which could lack them, but requests a snapshot instead. It
+//               never passes on a change that has come from the target (see upstream_relays.h).
 // Threads       The loop's thread.
 // Failure       The Shard retries, and trouble() reports the reason in the meantime.
 // Callbacks     The owner reacts to wake() by calling step() in a later turn of the loop.
@@ -100,6 +101,7 @@ class Shard final : private ChangeSink {
   Part part(SlotSet slots) const { return {name_, std::move(slots)}; }
   void make_follower(std::optional<StreamPosition> from);
   void start_over(const std::string& why);
+  bool is_from_target(const Change& change);
   void check_link();
   void advance();
   void place_values();
@@ -122,7 +124,9 @@ class Shard final : private ChangeSink {
   std::optional<Address> primary_;
   std::uint64_t link_number_ = 0, history_ = 0, last_snapshot_ = 0;
   bool is_stopped_ = false;
-  std::string needs_snapshot_;  // the reason; empty if no snapshot is needed
+  bool is_in_circle_ = false;       // another relay is copying from the target to the source
+  std::vector<std::string> after_;  // the runs of the relays that have written to the source
+  std::string needs_snapshot_;      // the reason; empty if no snapshot is needed
   std::string link_trouble_, poll_trouble_;
 
   // An earlier run has left changes of the history `resumed_id_` on the target. They reach up to

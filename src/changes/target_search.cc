@@ -11,11 +11,16 @@ constexpr Duration kRoomPause = 10ms;
 
 }  // namespace
 
-void TargetSearch::find_keys(Part part, bool is_forced) {
+void TargetSearch::find_keys(Part part, bool is_forced, std::function<void(Part)> if_shared) {
   if (is_forced) return add({.part = std::move(part)});
-  find_others([this, part = std::move(part)](bool is_alone) {
-    if (is_alone) add({.part = part});
+  find_others([this, part = std::move(part), if_shared = std::move(if_shared)](bool is_alone) {
+    is_alone ? add({.part = part}) : if_shared(part);
   });
+}
+
+void TargetSearch::find_strays(Part part) {
+  owner_.strays().begin_search();
+  add({.part = std::move(part), .is_for_strays = true});
 }
 
 void TargetSearch::find_others(std::function<void(bool is_alone)> done) {
@@ -52,7 +57,11 @@ void TargetSearch::take(Result<Replies> replies) {
   const bool is_refused = replies && std::ranges::any_of(*replies, is_forbidden);
   const auto keys = replies ? walk_->take(*replies) : std::unexpected(replies.error());
   if (!keys && is_refused) {
-    if (!job.on_others)
+    if (job.is_for_strays)
+      owner_.on_notice(
+          "if the source creates a key that only the target has now, the two may differ: " +
+          keys.error().describe());
+    else if (!job.on_others)
       owner_.on_difference("the target may keep keys that the source has deleted: " +
                            keys.error().describe());
     return end(true);
@@ -64,7 +73,8 @@ void TargetSearch::take(Result<Replies> replies) {
     return;
   }
   for (const Key& key : *keys) {
-    if (!job.on_others && job.part.has(view_of(key))) owner_.on_unsure(view_of(key));
+    if (!job.on_others && job.part.has(view_of(key)))
+      job.is_for_strays ? owner_.on_listed(view_of(key)) : owner_.on_unsure(view_of(key));
     if (!job.on_others || key == own_key_) continue;
     owner_.on_notice(
         fmt::format("no keys are removed from the target, because another relay writes to it; "
@@ -72,13 +82,20 @@ void TargetSearch::take(Result<Replies> replies) {
                     resp::quoted(key.key)));
     return end(false);
   }
-  walk_->is_over() ? end(true) : go_on();
+  const bool gives_up = job.is_for_strays && owner_.strays().is_full();
+  if (gives_up)
+    owner_.on_notice(fmt::format(
+        "the target has more than {} keys that the source lacks; if the source creates one of the "
+        "others, the two may differ",
+        StrayKeys::kMax));
+  walk_->is_over() || gives_up ? end(true) : go_on();
 }
 
 void TargetSearch::end(bool is_alone) {
   const Job job = std::move(jobs_.front());
   jobs_.pop_front();
   walk_.reset();
+  if (job.is_for_strays) owner_.strays().end_search();
   if (job.on_others) job.on_others(is_alone);
   if (!walk_ && !jobs_.empty()) go_on();
 }

@@ -1,5 +1,6 @@
 // TargetSearch: scans the keys of a target server, to find those that the source may have deleted,
-// and to find other relays that write to the same target.
+// and to find other relays that write to the same target. Keys that must not be deleted are listed
+// for StrayKeys instead.
 //
 // Invariants   Keys are only reported as unsure, so a key that the source has is never deleted. If
 //              other relays share the target, the search cannot distinguish their keys from ours,
@@ -13,12 +14,9 @@
 
 #include "changes/key_walk.h"
 #include "changes/output.h"
+#include "changes/upstream_relays.h"
 
 namespace banyan::changes {
-
-// A relay stores its progress on a target server in a key that consists of this prefix and the
-// relay's name.
-inline constexpr Bytes kProgressPrefix = "banyan-relay:";
 
 class TargetSearch {
  public:
@@ -28,7 +26,9 @@ class TargetSearch {
   TargetSearch(const TargetSearch&) = delete;
   TargetSearch& operator=(const TargetSearch&) = delete;
 
-  void find_keys(Part part, bool is_forced);
+  // Unless it is forced, it calls `if_shared` instead if other relays write to the target.
+  void find_keys(Part part, bool is_forced, std::function<void(Part)> if_shared);
+  void find_strays(Part part);
   // The argument of `done` is true if no other relay writes to the target. Otherwise a notice is
   // logged as well.
   void find_others(std::function<void(bool is_alone)> done);
@@ -38,6 +38,7 @@ class TargetSearch {
  private:
   struct Job {
     Part part{};
+    bool is_for_strays = false;
     std::function<void(bool is_alone)> on_others{};  // set if the job looks for other relays
   };
 

@@ -27,6 +27,7 @@ void UnsureKeys::add_derived(const KeyView& key, const KeyView& cause) {
 }
 
 void UnsureKeys::on_swapped(std::int64_t first, std::int64_t second) {
+  strays_.on_swapped(first, second);
   std::vector<Key> swapped;
   for (const auto& [key, entry] : keys_)
     if (key.database == first || key.database == second) swapped.push_back(key);
@@ -45,7 +46,12 @@ void UnsureKeys::remove(const KeyView& key) {
 void UnsureKeys::compare(const KeyView& key) {
   if (not_to_compare_.contains(key)) return;
   not_to_compare_.insert(copy_of(key));
-  requests_.push_back({.key = copy_of(key), .is_compared = true});
+  requests_.push_back({.key = copy_of(key), .use = WantedKey::Use::comparison});
+}
+
+void UnsureKeys::look_for(const KeyView& key) {
+  if (strays_.on_listed(key))
+    requests_.push_back({.key = copy_of(key), .use = WantedKey::Use::existence});
 }
 
 // A large key is compared only once. If it kept changing, it would otherwise be read endlessly,

@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 
+#include "changes/stray_keys.h"
 #include "changes/value_reading.h"
 
 namespace banyan::changes {
@@ -36,6 +37,10 @@ class UnsureKeys {
   void compare(const KeyView& key);
   void on_compared(const KeyView& key, std::size_t bytes);
 
+  // Asks whether the source has a key of the target. The answer is for strays().
+  void look_for(const KeyView& key);
+  StrayKeys& strays() { return strays_; }
+
   std::size_t count_requests() const { return requests_.size(); }
   std::deque<WantedKey> take_requests() { return std::exchange(requests_, {}); }
   bool is_replaced(const WantedKey& wanted) const;
@@ -56,6 +61,7 @@ class UnsureKeys {
   std::map<Key, Entry, KeyOrder> keys_;
   std::map<std::uint64_t, std::size_t> counts_;  // the number of keys in each generation
   std::set<Key, KeyOrder> not_to_compare_;
+  StrayKeys strays_;
   std::deque<WantedKey> requests_;
   std::uint64_t generation_ = 1;
 };

@@ -36,12 +36,11 @@ void ValueQueue::go_on(const Address& primary) {
   if (is_reading() || loop_.now() < next_at_ || read_bytes_ > kReadBytesMax) return;
   std::vector<WantedKey> keys;
   keys.reserve(std::min(piece_, waiting_.size()));  // `named` holds views of the keys
-  std::set<std::pair<KeyView, bool>> named;
+  std::set<std::pair<KeyView, WantedKey::Use>> named;
   for (; !waiting_.empty() && keys.size() < piece_; waiting_.pop_front()) {
     if (unsure_.is_replaced(waiting_.front())) continue;
     const WantedKey& added = keys.emplace_back(std::move(waiting_.front()));
-    if (mode_.is_exact && !named.emplace(view_of(added.key), added.is_compared).second)
-      keys.pop_back();
+    if (mode_.is_exact && !named.emplace(view_of(added.key), added.use).second) keys.pop_back();
   }
   if (keys.empty()) return trouble_.clear();
   reading_count_ = keys.size();

@@ -24,7 +24,7 @@ void take_value(Value& dump, const Value& expiry, UnixMs since, ReadValue& value
   if (dump.is_error() || expiry.is_error()) {
     value.error = dump.is_error() ? dump : expiry;
   } else if (!dump.is_null() && expiry.integer != -2) {  // -2: removed between the two reads
-    value.held.dump = std::move(dump.text);
+    value.held.dump = value.wanted.use == WantedKey::Use::existence ? "?" : std::move(dump.text);
     if (expiry.integer >= 0) value.held.expires_at = since + expiry.integer;
   }
 }
@@ -67,8 +67,10 @@ Questions ValueReading::questions() const {
     if (database != mode_.home) questions.add({"SELECT", std::to_string(database)});
     if (mode_.is_exact) questions.add({mode_.has_transactions ? "MULTI" : "ROLE"});
     for (std::size_t i = begin; i < end; ++i) {
-      questions.add({"DUMP", keys_[i].key.key});
-      questions.add({mode_.has_expire_time ? "PEXPIRETIME" : "PTTL", keys_[i].key.key});
+      const Bytes for_expiry = mode_.has_expire_time ? "PEXPIRETIME" : "PTTL";
+      const bool needs_value = keys_[i].use != WantedKey::Use::existence;
+      questions.add({needs_value ? "DUMP" : for_expiry, keys_[i].key.key});
+      questions.add({for_expiry, keys_[i].key.key});
     }
     if (!mode_.has_expire_time) questions.add({"TIME"});
     if (mode_.is_exact) questions.add({"ROLE"});

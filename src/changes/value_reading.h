@@ -23,7 +23,9 @@ struct WantedKey {
   // The offset of the change that caused this request. It is set only if a later change of the key
   // replaces the request.
   std::int64_t change = 0;
-  bool is_compared = false;  // the value is compared with the target's, not written
+  // For `existence`, the value is not read, and its dump is only empty or not.
+  enum class Use : std::uint8_t { copy, comparison, existence };
+  Use use = Use::copy;
 };
 
 struct ReadValue {

@@ -195,5 +195,5 @@ def relay(deployment: Deployment, site: Site, group: Group) -> list[str]:
         words = [site_url(deployment, site), *words[1:], "--slots", str(deployment.slots.count)]
     if deployment.relay_target:
         return [words[0], url(deployment, [deployment.relay_target]), *words[1:],
-                "--name", group.name, "--flush"]
+                "--name", group.name, *([] if deployment.plan.has("relay-onto-old-keys") else ["--flush"])]
     return [words[0], "changes.json", *words[1:], "--values"]

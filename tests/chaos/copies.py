@@ -129,7 +129,10 @@ def passed_on(deployment: Deployment, relay: Member) -> dict[bytes, Any]:
 
 def require_relayed(deployment: Deployment, original: Content) -> None:
     if deployment.relay_target:
-        require_equal(original, content(deployment.relay_target, False), "the relay's target")
+        target = content(deployment.relay_target, False)
+        if deployment.plan.has("relay-onto-old-keys"):  # it keeps those that the source lacks
+            target = {key: value for key, value in target.items() if key in original}
+        require_equal(original, target, "the relay's target")
     elif relays := deployment.sites[0].relays():
         lines = {key: value for relay in relays
                  for key, value in passed_on(deployment, relay).items()

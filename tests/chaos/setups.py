@@ -11,7 +11,7 @@ SITES = "two-sites three-sites"
 OTHER_PRODUCTS = "with-redis-7 with-redis-8 with-valkey"
 AOF = "aof-everysec aof-always"
 PROXIES = "proxy proxy-with-replica-reads pinned-proxy repeating-proxy home-proxy"
-RELAYS_TO_SERVER = "relay-to-server relay-per-shard"
+RELAYS_TO_SERVER = "relay-to-server relay-per-shard relay-onto-old-keys"
 RELAYS = f"{RELAYS_TO_SERVER} relay-to-file"
 MEMORY_LIMITS = "near-maxmemory full-cache defragmenting"
 ONE_SITE_OF_OURS = ("banyan-only", "one-site")
@@ -119,6 +119,7 @@ OPTIONS = [
         Option("no-relay", weight=3),
         Option("relay-to-server", weight=1.5),
         Option("relay-per-shard", needs=(CLUSTERS,), weight=0.5),  # all write to one server
+        Option("relay-onto-old-keys", excludes="from-previous-banyan", weight=0.7),  # no --flush
         Option("relay-to-file", excludes="large-keys", weight=0.7),  # each change sends the value
     ]),
     Table("backup", [Option("no-backups", weight=3), Option("backups")]),

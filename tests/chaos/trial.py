@@ -128,6 +128,8 @@ class Trial:
         try:
             assembly.start(deployment, self.whole_s)
             insist(partial(require_whole, deployment), self.whole_s)
+            if self.plan.has("relay-onto-old-keys"):
+                self.workload.leave_old_keys()
             for group in site.groups:
                 assembly.start_relay(deployment, site, group)
             insist(partial(copies.require_relays_begun, deployment), self.whole_s)

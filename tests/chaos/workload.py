@@ -62,6 +62,12 @@ class Workload:
             return self.tags[0], f"{{{self.tags[0]}}}{account.key}"
         return account.tag, account.key
 
+    def leave_old_keys(self) -> None:
+        """Gives the relay's target another value of each key that the clients are going to create."""
+        assert self.deployment.relay_target
+        for account in self.all_accounts():
+            self.deployment.relay_target.call(*account.data.write(self.place_of(account)[1], "old"))
+
     def load_functions(self, site: Site) -> None:
         for group in site.groups:
             group.primary().call("FUNCTION", "LOAD", "REPLACE", FUNCTIONS)
