@@ -34,6 +34,7 @@ class ClusterFollower {
   void on_out_of_service(Server& server);
   // Returns whether the last reply is so old that it should be refreshed without any other reason.
   bool is_stale(Instant now) const;
+  bool has_recent_map() const { return last_map_ != Instant() && !is_stale(loop_.now()); }
   // Applies a MOVED or ASK error, given without its '-' and line end, so that the next dispatch
   // sends `request` to the named node. Returns false if the error is malformed.
   bool redirect(Request& request, const Server& from, Bytes error);

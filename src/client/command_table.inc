@@ -17,7 +17,7 @@
 {.name = "active|conflicts", .arity = -2},
 {.name = "active|forget", .arity = 3},
 {.name = "active|home", .arity = 4},
-{.name = "active|homes", .arity = 2},
+{.name = "active|homes", .arity = -2},
 {.name = "active|peer", .arity = -3},
 {.name = "active|status", .arity = 2},
 {.name = "active|verify", .arity = -2},

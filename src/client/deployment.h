@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "client/ejections.h"
+#include "client/known_topology.h"
 #include "client/link.h"
 #include "topology/placement.h"
 
@@ -48,6 +49,7 @@ struct Deployment {
   Words durability = {};
   // This applies to origins that are a single server, which has no replacement.
   EjectionRule ejection = {};
+  KnownTopology known = {};  // what another Router has learned about the same servers
 
   bool has_slots() const { return is_cluster || slots != 0; }
   bool has_sites() const { return !origins.empty() && !origins.back().site.empty(); }

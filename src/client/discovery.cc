@@ -33,6 +33,8 @@ void Discovery::start() {
   } else {
     for (const Origin& origin : deployment_.origins) search_.add_group(origin);
   }
+  // Both followers ask any server in the set while they have no map.
+  for (const Address& member : deployment_.known.members) servers_.data_server_at(member);
   if (deployment_.slots != 0)
     slot_map_.emplace(loop_, rng_.next(), servers_, groups_, search_, tick_, owner_).poll();
   if (deployment_.has_sites()) homes_.emplace(loop_, deployment_, groups_, owner_).poll();
@@ -41,6 +43,23 @@ void Discovery::start() {
   if (!may_change) return;
   heartbeat_.start();
   tick();
+}
+
+KnownTopology Discovery::known() const {
+  // A Router that is cut off must not replace the knowledge of the others with its own.
+  const bool has_current_map =
+      (cluster_ && cluster_->has_recent_map()) || (slot_map_ && slot_map_->has_recent_map());
+  KnownTopology known;
+  for (const auto& group : groups_.all()) {
+    if (group->is_retired || group->primary == nullptr) continue;
+    if (group->sentinels != nullptr && !group->is_in_doubt)
+      known.watched.push_back({group->sentinels->identity(), group->primary->address(),
+                               group->epoch, group->sentinels->learned()});
+    if (!has_current_map) continue;
+    known.members.push_back(group->primary->address());
+    for (const Server* const replica : group->replicas) known.members.push_back(replica->address());
+  }
+  return known;
 }
 
 void Discovery::on_reachable(const Server& server) {

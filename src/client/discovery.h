@@ -47,6 +47,7 @@ class Discovery {
   SlotMapFollower* slot_map() { return slot_map_ ? &*slot_map_ : nullptr; }
   HomeFollower* homes() { return homes_ ? &*homes_ : nullptr; }
 
+  KnownTopology known() const;
   bool lacks_slot_map() const { return slot_map_ && !slot_map_->has_map(); }
   // Returns whether connections to a replaced primary are still to be closed.
   bool has_replaced() const { return roles_.has_replaced(); }

@@ -47,14 +47,17 @@ std::size_t GroupTable::index_of(const Group* group) const {
   return static_cast<std::size_t>(found - groups_.begin());
 }
 
+std::vector<Place> GroupTable::group_places() const {
+  std::vector<Place> places;
+  for (std::size_t i = 0; i < groups_.size(); ++i)
+    if (!groups_[i]->is_retired) places.push_back(place_of_group(i));
+  return places;
+}
+
 std::vector<Place> GroupTable::all_places() const {
   if (has_sites_) return {0};
+  if (!is_cluster_) return group_places();
   std::vector<Place> places;
-  if (!is_cluster_) {
-    for (std::size_t i = 0; i < groups_.size(); ++i)
-      if (!groups_[i]->is_retired) places.push_back(place_of_group(i));
-    return places;
-  }
   std::set<const Group*> seen;
   for (Place slot = 0; slot < slots_.size(); ++slot)
     if (slots_[slot] != nullptr && seen.insert(slots_[slot]).second) places.push_back(slot);

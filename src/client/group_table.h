@@ -50,6 +50,9 @@ class GroupTable {
   }
   // Returns one place for each group that has keys.
   std::vector<Place> all_places() const;
+  // Returns the places that name the groups directly, without the retired ones.
+  std::vector<Place> group_places() const;
+  std::size_t index_of(const Group* group) const;  // size() if it is null
   // Returns the index of the group that serves `place`.
   std::size_t group_at(Place place) const { return index_of(find(place)); }
   std::optional<Address> primary_at(Place place) const;
@@ -57,7 +60,6 @@ class GroupTable {
 
  private:
   Group* find_any() const;
-  std::size_t index_of(const Group* group) const;  // size() if it is null
 
   const bool is_cluster_;
   const bool has_sites_;  // if so, the first group has all keys

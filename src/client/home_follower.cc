@@ -1,6 +1,7 @@
 #include "client/home_follower.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/glob.h"
 #include "client/command_facts.h"
@@ -62,9 +63,10 @@ void HomeFollower::close_if_unreachable(Server& server) {
       });
 }
 
-std::vector<Place> HomeFollower::homes_in(Bytes commands, bool& has_keys) const {
+std::vector<HomeFollower::Key> HomeFollower::keys_in(Bytes commands) const {
   constexpr resp::Limits kAnySize{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
-  std::vector<Place> places;
+  const std::span<const Home> homes = homes_ ? std::span(*homes_) : std::span<const Home>();
+  std::vector<Key> found;
   std::vector<Bytes> words;
   std::vector<std::size_t> keys;
   for (resp::RequestParser parser;
@@ -73,25 +75,46 @@ std::vector<Place> HomeFollower::homes_in(Bytes commands, bool& has_keys) const 
     commands.remove_prefix(parser.consumed());
     const CommandFacts* const facts = words.empty() ? nullptr : find_command(words);
     if (facts != nullptr && has_right_arity(*facts, words.size())) find_keys(*facts, words, keys);
-    has_keys = has_keys || !keys.empty();
-    if (!homes_) continue;
     for (const std::size_t key : keys) {
       const auto home = std::ranges::find_if(
-          *homes_, [&](const Home& each) { return glob_match(each.pattern, words[key]); });
-      if (home != homes_->end() && std::ranges::count(places, home->place) == 0)
-        places.push_back(home->place);
+          homes, [&](const Home& each) { return glob_match(each.pattern, words[key]); });
+      found.push_back(
+          {words[key], home == homes.end() ? std::nullopt : std::optional(home->place)});
     }
   }
-  return places;
+  return found;
 }
 
-std::optional<Place> HomeFollower::place_of(Bytes commands) {
-  if (homes_ && homes_->empty()) return 0;
-  bool has_keys = false;
-  const std::vector<Place> places = homes_in(commands, has_keys);
-  if (homes_ || !has_keys) return places.empty() ? 0 : places[0];
-  alarm_.ring_by(loop_.now());
-  return std::nullopt;
+HomeFollower::Route HomeFollower::route_to(Place place, const std::vector<Key>& keys) {
+  Route route{place};
+  for (const Key& key : keys)
+    if (place != 0 && !key.home) route.other_keys.emplace_back(key.name);
+  return route;
+}
+
+std::optional<HomeFollower::Route> HomeFollower::route_of(Bytes commands) {
+  if (homes_ && homes_->empty()) return Route{};
+  const std::vector<Key> keys = keys_in(commands);
+  if (!homes_ && !keys.empty()) {
+    alarm_.ring_by(loop_.now());
+    return std::nullopt;
+  }
+  const auto first =
+      std::ranges::find_if(keys, [](const Key& key) { return key.home.has_value(); });
+  return route_to(first == keys.end() ? 0 : first->home.value_or(0), keys);
+}
+
+HomeFollower::Route HomeFollower::route_at(Place place, Bytes commands) const {
+  return place == 0 ? Route{} : route_to(place, keys_in(commands));
+}
+
+bool HomeFollower::is_delivered(const Route& route, std::shared_ptr<Delivery>& delivery) {
+  const std::string& site = deployment_.origins[route.place].site;
+  if (delivery == nullptr || delivery->site() != site)
+    delivery = std::make_shared<Delivery>(site, route.other_keys);
+  if (delivery->is_complete()) return true;
+  if (Server* const primary = groups_.at(0).primary) delivery->ask(owner_, *primary);
+  return false;
 }
 
 // The error is "HOMESITE key is written at site". For a script, more text follows the site name.
@@ -101,9 +124,11 @@ bool HomeFollower::on_refused(Bytes commands, Bytes error) {
   const std::size_t at = error.rfind(kBeforeName);
   if (at == Bytes::npos) return false;
   const Bytes rest = error.substr(at + kBeforeName.size());
-  bool has_keys = false;
-  return place_of_site(rest.substr(0, rest.find(' '))) &&
-         homes_in(commands, has_keys).size() <= 1 && has_keys;
+  const std::vector<Key> keys = keys_in(commands);
+  std::set<Place> homes;
+  for (const Key& key : keys)
+    if (key.home) homes.insert(*key.home);
+  return place_of_site(rest.substr(0, rest.find(' '))) && homes.size() <= 1 && !keys.empty();
 }
 
 }  // namespace banyan::client

@@ -4,7 +4,8 @@
 //              write it.
 // How it works The local primary is asked for the homes once a second, and whenever a site refuses
 //              a write. A command goes to the home of the first of its keys that has a home, and
-//              otherwise to the local site.
+//              otherwise to the local site. If it goes to another site with keys that have
+//              no home, it first waits for the writes of the local site (see delivery.h).
 // Threads      Only the event loop's thread.
 // Failure      Commands with keys wait for the first reply about the homes. If that reply is an
 //              error, they fail with it.
@@ -14,6 +15,7 @@
 #include <optional>
 
 #include "client/alarm.h"
+#include "client/delivery.h"
 #include "client/group_table.h"
 #include "client/topology_owner.h"
 
@@ -28,7 +30,16 @@ class HomeFollower {
   void poll();
   // `commands` are the commands of one request. Returns nullopt if they have to wait until the
   // homes are known.
-  std::optional<Place> place_of(Bytes commands);
+  struct Route {
+    Place place = 0;
+    Words other_keys = {};  // if the place is another site, the keys that have no home
+  };
+  std::optional<Route> route_of(Bytes commands);
+  // Works like route_of() for commands that must run at `place`.
+  Route route_at(Place place, Bytes commands) const;
+  // Returns whether the site of the route has the earlier writes to its other keys. If not, it asks
+  // again. `delivery` keeps the state between the calls for one request.
+  bool is_delivered(const Route& route, std::shared_ptr<Delivery>& delivery);
   // Called when a site has refused these commands with HOMESITE. Returns whether another site will
   // accept them once all sites agree on the homes.
   bool on_refused(Bytes commands, Bytes error);
@@ -40,7 +51,12 @@ class HomeFollower {
     friend bool operator==(const Home&, const Home&) = default;
   };
   std::optional<Place> place_of_site(Bytes name) const;
-  std::vector<Place> homes_in(Bytes commands, bool& has_keys) const;
+  struct Key {
+    Bytes name;  // a view of the commands
+    std::optional<Place> home;
+  };
+  std::vector<Key> keys_in(Bytes commands) const;
+  static Route route_to(Place place, const std::vector<Key>& keys);
   void take(const Server& from, const resp::Value& reply);
   void close_if_unreachable(Server& server);
 

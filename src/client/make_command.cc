@@ -33,6 +33,10 @@ bool is_in_place(const Router& router, Bytes pattern, Place place) {
 
 }  // namespace
 
+bool asks_one_group_for_subscribers(const Router& router, const CommandFacts& facts) {
+  return router.deployment().slots != 0 && facts.name.starts_with("pubsub|");
+}
+
 Command make_command(Router& router, const CommandFacts* facts, std::span<const Bytes> words,
                      const CallOptions& options) {
   Command command{.bytes = router.take_buffer(),
@@ -50,8 +54,10 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     const std::size_t key = find_first_key(*facts, words);
     if (key != 0 && !router.has_one_group())
       command.place = router.place_of(words[key]);
-    else if (facts->name == "publish" && !router.has_one_group() && words.size() > 1)
-      command.place = router.place_of_channel(words[1]);  // where a ring has its subscribers
+    else if (facts->name == "publish" && !router.has_one_group() && words.size() > 2)
+      command.place = router.place_of_message(words[1], words[2]);
+    else if (asks_one_group_for_subscribers(router, *facts))
+      command.place = router.place_of_channel({});
     command.is_readonly = facts->is_readonly || (key == 0 && is_harmless(*facts));
     command.may_write = may_write(facts);
     command.runs_script = runs_script(*facts);

@@ -40,4 +40,8 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
 // error, which becomes the reply.
 Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes> words);
 
+// Returns true for PUBSUB with sharded groups. A proxy subscribes on all of them, so the sum of
+// their replies would count it several times.
+bool asks_one_group_for_subscribers(const Router& router, const CommandFacts& facts);
+
 }  // namespace banyan::client

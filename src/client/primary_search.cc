@@ -46,13 +46,19 @@ void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
   group.sentinels = std::make_unique<Sentinels>(
       owner_, servers_, origin, [this, &group](const auto& report) { on_report(group, report); });
   group.sentinels->listen(loop_, deployment_.sentinel_login);
+  if (const auto* const known = deployment_.known.find(group.sentinels->identity()))
+    for (const auto& sentinel : known->sentinels) group.sentinels->add_learned(sentinel);
 }
 
 void PrimarySearch::on_report(Group& group, const std::optional<Sentinels::Report>& report) {
   if (group.is_retired) return;
   if (!report) {
     // No Sentinel has answered, so the last known primary is asked whether it still has the role.
-    if (group.is_in_doubt && group.primary != nullptr) confirm(group, *group.primary, group.epoch);
+    if (!group.is_in_doubt) return;
+    if (group.primary != nullptr) return confirm(group, *group.primary, group.epoch);
+    const auto* const known = deployment_.known.find(group.sentinels->identity());
+    if (known != nullptr && known->epoch >= group.epoch)
+      confirm(group, servers_.data_server_at(known->primary), known->epoch);
     return;
   }
   roles_.set_replicas(group, report->replicas);

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -98,6 +99,7 @@ class Answer {
   ~Answer() = default;
 };
 
+class Delivery;
 class Link;
 class Server;
 struct Request;
@@ -134,6 +136,7 @@ struct alignas(64) Request final : RawRequest {
     bool may_have_run = false;  // it is a write, and an earlier attempt has an unknown outcome
     std::string last_error = {};
     std::uint64_t map_version = 0;  // the map version used to send it, if `checks_map` is set
+    std::shared_ptr<Delivery> delivery = {};  // set if `spans_sites` is
   };
   Delay& delay() {
     is_delayed_ = true;
@@ -146,10 +149,12 @@ struct alignas(64) Request final : RawRequest {
       delay_ = {};
   }
   // Returns whether `other` is an earlier request of the same sender and place that is still
-  // awaited. It is meaningful only if the sender is not 0.
+  // awaited. A request with keys of two sites counts for every place. The result is meaningful only
+  // if the sender is not 0.
   bool must_follow(const Request& other) const {
     return other.command.sender == command.sender && other.number < number &&
-           other.command.place == command.place && other.answer != nullptr;
+           (other.command.place == command.place || spans_sites || other.spans_sites) &&
+           other.answer != nullptr;
   }
 
   RequestOwner& owner;
@@ -164,6 +169,7 @@ struct alignas(64) Request final : RawRequest {
   Instant deadline{};
   bool reads_replica = false;  // it goes to a cluster replica, which requires READONLY
   bool checks_map = false;     // it is a checked command; see slot_leases.h
+  bool spans_sites = false;    // it goes to a home, and has other keys too; see delivery.h
   bool is_parked = false;
   bool has_lease = false;  // it has leased `link`, and returns it when it ends
   bool was_sent_before = false, is_on_detour = false;  // see detours.h

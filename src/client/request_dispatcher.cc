@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
 // A new primary answers CLUSTERDOWN until the others have heard of it, and then serves at once.
 constexpr Duration kLongestClusterPause = 40ms;
-constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
+constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms, kDeliveryPause = 10ms;
 constexpr unsigned kRedirectionsAtOnce = 5;
 constexpr unsigned kLossesMax = 4, kIsolatedMax = 16;
 constexpr Duration kUnrelatedLoss = 2s;  // losses further apart than this are unrelated
@@ -53,6 +53,7 @@ RequestDispatcher::RequestDispatcher(const World& world)
       tracker_(world.tracker),
       events_(world.events),
       servers_(world.servers),
+      groups_(world.groups),
       discovery_(world.discovery),
       traffic_(world.traffic),
       ring_(world.ring),
@@ -93,6 +94,7 @@ void RequestDispatcher::ask(Duration timeout, Server& server, const std::vector<
 RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answer& answer) {
   Request& request = requests_.acquire(*this, std::move(command), answer);
   request.only = only;
+  request.spans_sites = false;
   request.deadline = loop_.now() + request.command.timeout;
   deadline_.ring_by(request.deadline);
   dispatch(request);
@@ -158,6 +160,9 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
     Server* const server = find_server(request);
     if (server == nullptr) return;
     sessions_.connect(request.command.session, *server);
+  } else if (const HomeFollower* const homes = discovery_.homes()) {
+    const auto site = static_cast<Place>(groups_.index_of(session.server->group));
+    if (!take_route(request, homes->route_at(site, request.command.bytes))) return;
   }
   if (session.server->is_silent) return parked_.park(request, kFirstPause);
   hand_over(request, *session.server, session.link);
@@ -167,11 +172,27 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
 // Sets the place of the request. If it has to wait, parks it and returns false.
 bool RequestDispatcher::find_home(Request& request) {
   if (request.only != nullptr) return true;
-  const std::optional<Place> place = discovery_.homes()->place_of(request.command.bytes);
-  request.command.place = place.value_or(0);
-  if (place && !parked_.would_overtake(request)) return true;
-  if (!place) request.delay().last_error = "the local site has not answered ACTIVE HOMES";
-  parked_.park(request, place ? 0us : kLongestPause);
+  const auto route = discovery_.homes()->route_of(request.command.bytes);
+  if (route) return take_route(request, *route);
+  request.command.place = 0;
+  request.delay().last_error = "the local site has not answered ACTIVE HOMES";
+  parked_.park(request, kLongestPause);
+  return false;
+}
+
+bool RequestDispatcher::take_route(Request& request, const HomeFollower::Route& route) {
+  request.command.place = route.place;
+  request.spans_sites = !route.other_keys.empty();
+  if (parked_.would_overtake(request)) {
+    parked_.park(request, 0us);
+    return false;
+  }
+  if (!request.spans_sites) [[likely]]
+    return true;
+  Request::Delay& delay = request.delay();
+  if (discovery_.homes()->is_delivered(route, delay.delivery)) return true;
+  delay.last_error = delay.delivery->reason_to_wait();
+  parked_.park(request, kDeliveryPause);
   return false;
 }
 

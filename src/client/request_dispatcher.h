@@ -89,6 +89,7 @@ class RequestDispatcher final : private RequestOwner {
   void dispatch_after_loss(Request& request, Server& server);
   void dispatch_in_session(Request& request);
   bool find_home(Request& request);
+  bool take_route(Request& request, const HomeFollower::Route& route);
   Server* find_server(Request& request);
   void hand_over(Request& request, Server& server, Link* link);
   void hand_over_alone(Request& request, Server& server);
@@ -110,6 +111,7 @@ class RequestDispatcher final : private RequestOwner {
   const TrackerFeed& tracker_;
   const ServerEvents& events_;
   ServerSet& servers_;
+  const GroupTable& groups_;
   Discovery& discovery_;
   TrafficCounter& traffic_;
   GroupRing& ring_;

@@ -1,6 +1,7 @@
 #include "client/router.h"
 
 #include "base/link_error.h"
+#include "client/keyspace_events.h"
 
 namespace banyan::client {
 
@@ -43,6 +44,12 @@ Place Router::place_of(Bytes key) const {
 Place Router::place_of_channel(Bytes channel) const {
   return deployment_.slots == 0 ? place_of(channel)
                                 : deployment_.channel_slot.value_or(groups_.place_of_group(0));
+}
+
+Place Router::place_of_message(Bytes channel, Bytes text) const {
+  if (deployment_.slots != 0 && !deployment_.channel_slot)
+    if (const std::optional<Bytes> key = key_of_event(channel, text)) return place_of(*key);
+  return place_of_channel(channel);
 }
 
 std::vector<Place> Router::all_places() const {
@@ -104,6 +111,11 @@ void Router::report_loss(Server& server, const Link& link, bool had_requests, co
 }
 
 // ---- Callbacks from the parts.
+
+void Router::on_route_changed() {
+  detours_.add();
+  on_route_changed_();
+}
 
 void Router::on_reachable(Server& server) {
   traffic_.count_connect(server);

@@ -64,6 +64,8 @@ class Router final : private Server::Owner, private TopologyOwner {
   void set_tracker(Tracker* tracker) { tracker_.set(tracker); }
 
   void set_observer(ServerEvents::Observer observer) { events_.set(std::move(observer)); }
+  // The callback runs when a place has been assigned to another server. It must not use the Router.
+  void set_on_route_changed(std::function<void()> call) { on_route_changed_ = std::move(call); }
   // From now on, flushing `list` also flushes this Router, which must not outlive it.
   void flush_with(FlushList& list) { servers_.flush_with(list); }
 
@@ -83,6 +85,11 @@ class Router final : private Server::Owner, private TopologyOwner {
 
   Place place_of(Bytes key) const;
   Place place_of_channel(Bytes channel) const;  // where its messages are published
+  // Works like place_of_channel(). With a SlotMap, an event goes to the group that has its key.
+  Place place_of_message(Bytes channel, Bytes text) const;
+  // Returns the places that name the present groups. They do not depend on the owners of slots.
+  std::vector<Place> group_places() const { return groups_.group_places(); }
+  bool names_group(Place place) const { return place != kAnywhere && !groups_.is_slot(place); }
   // Returns one place for each group that has keys. For a cluster, the result is empty until the
   // slots are known.
   std::vector<Place> all_places() const;
@@ -104,6 +111,7 @@ class Router final : private Server::Owner, private TopologyOwner {
     std::string group;  // its name, if it has one
   };
   std::vector<Peer> peers() const;
+  KnownTopology known() const { return discovery_.known(); }
   // Sends a PING to a server whose link has failed, so that the observer learns how it is now.
   void try_again(Server& server);
   // Leaves a server out of the ring, or puts it back, because another Router has done so. It calls
@@ -158,7 +166,7 @@ class Router final : private Server::Owner, private TopologyOwner {
   }
   void ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,
                   OnAnswers on_answers) override;
-  void on_route_changed() override { detours_.add(); }
+  void on_route_changed() override;
   void on_replaced(const Server& server) override { dispatcher_.protect_order(server); }
   void on_route_available() override { dispatcher_.resume_parked(); }
   void on_tracking_lost() override { tracker_.forget_all(); }
@@ -176,6 +184,7 @@ class Router final : private Server::Owner, private TopologyOwner {
   const bool has_one_group_ =
       !deployment_.has_slots() && (deployment_.origins.size() == 1 || deployment_.has_sites());
   Rng rng_;
+  std::function<void()> on_route_changed_ = [] {};
   TrackerFeed tracker_;
   ServerEvents events_;
   ServerSet servers_;

@@ -371,7 +371,8 @@ Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<
   if (facts != nullptr && is_scan(*facts) && run_scan(router, *facts, words, options, answer))
     return {};
   const bool is_split =
-      facts != nullptr && ((facts->spread == Spread::everywhere && !router.has_one_group()) ||
+      facts != nullptr && ((facts->spread == Spread::everywhere && !router.has_one_group() &&
+                            !asks_one_group_for_subscribers(router, *facts)) ||
                            (facts->spread == Spread::keys && can_be_split(*facts, words) &&
                             !is_in_one_place(router, *facts, words)));
   if (!is_split) {

@@ -61,6 +61,27 @@ std::vector<Server*> Sentinels::named() const {
   return servers;
 }
 
+std::string Sentinels::identity() const {
+  std::string text = name_;
+  for (const Server* const server : named()) text += ' ' + server->address().to_string();
+  return text;
+}
+
+std::vector<KnownTopology::Sentinel> Sentinels::learned() const {
+  std::vector<KnownTopology::Sentinel> all;
+  for (const Source& source : sources_)
+    if (!source.id.empty()) all.push_back({source.server->address(), source.id});
+  return all;
+}
+
+// A learned Sentinel is not waited for until it has answered once, because the address by which its
+// peers know it may be out of our reach.
+void Sentinels::add_learned(const KnownTopology::Sentinel& sentinel) {
+  Server* const server = &servers_.sentinel_at(sentinel.address);
+  if (std::ranges::count(sources_, server, &Source::server) == 0)
+    sources_.push_back({.server = server, .id = sentinel.id, .has_failed = true});
+}
+
 void Sentinels::listen(Loop& loop, const Login& login) {
   for (const Source& source : sources_) {
     const Server* const server = source.server;
@@ -93,8 +114,7 @@ void Sentinels::ask() {
   }
 }
 
-// `others` is a reply to SENTINEL SENTINELS. A learned Sentinel is not waited for until it has
-// answered once, because the address by which its peers know it may be out of our reach.
+// `others` is a reply to SENTINEL SENTINELS.
 void Sentinels::learn(const resp::Value& others) {
   if (others.items.empty()) return;
   sources_.remove_if(
@@ -102,10 +122,7 @@ void Sentinels::learn(const resp::Value& others) {
   for (const resp::Value& other : others.items) {
     const auto address = address_in(other);
     const resp::Value* const id = find_field(other, "runid");
-    if (!address || id == nullptr || id->text.empty()) continue;
-    Server* const server = &servers_.sentinel_at(*address);
-    if (std::ranges::count(sources_, server, &Source::server) == 0)
-      sources_.push_back({.server = server, .id = id->text, .has_failed = true});
+    if (address && id != nullptr && !id->text.empty()) add_learned({*address, id->text});
   }
 }
 

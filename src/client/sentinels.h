@@ -39,6 +39,9 @@ class Sentinels {
   void set_primary_in_question(bool on) { is_primary_in_question_ = on; }
   const std::string& group() const { return name_; }
   std::vector<Server*> named() const;  // the Sentinels that the URL names
+  std::string identity() const;        // see KnownTopology
+  std::vector<KnownTopology::Sentinel> learned() const;
+  void add_learned(const KnownTopology::Sentinel& sentinel);
   // Starts a round. If one is already running, another round follows it.
   void ask();
   // Subscribes to the +switch-master messages of the Sentinels.

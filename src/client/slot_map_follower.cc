@@ -98,6 +98,12 @@ RouteTest SlotMapFollower::forbidden_routes() const {
 
 // ---- Reading the map from the primaries.
 
+bool SlotMapFollower::has_recent_map() const {
+  return has_map() && std::ranges::any_of(groups_.all(), [this](const auto& group) {
+           return group->primary != nullptr && may_be_used(*group->primary, loop_.now());
+         });
+}
+
 void SlotMapFollower::poll() {
   if (!leases_.is_following() && !owner_.has_sent(forbidden_routes())) leases_.follow();
   for (const auto& group : groups_.all()) {
@@ -108,6 +114,8 @@ void SlotMapFollower::poll() {
     if (group->sentinels == nullptr && (primary == nullptr || !may_be_used(*primary, loop_.now())))
       for (Server* const replica : group->replicas) ask_version(*replica, FieldWrite::none);
   }
+  if (!has_map())
+    for (Server* const server : servers_.data_servers()) ask_version(*server, FieldWrite::none);
   poll_at(loop_.now() + leases_.pace());
   servers_.flush();
 }

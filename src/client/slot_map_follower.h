@@ -44,6 +44,7 @@ class SlotMapFollower {
   // Asks all primaries for the version of the map. After the first call, it repeats by itself.
   void poll();
   bool has_map() const { return leases_.has_map(); }
+  bool has_recent_map() const;  // a primary has just confirmed it
 
   // Returns the reason why `request` must wait instead of going to `server`, if there is one. A
   // missing lease is requested at once. `server` is null if none could be chosen.

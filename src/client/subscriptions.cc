@@ -2,14 +2,16 @@
 
 #include <utility>
 
+#include "client/keyspace_events.h"
+
 namespace banyan::client {
 
 // In a cluster, every node receives the messages of all nodes. Servers in a ring do not.
 std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way, Bytes name) {
   using Way = Subscriber::Way;
   if (router.has_one_group() || (router.is_cluster() && way != Way::shard)) return {kAnywhere};
-  const bool is_event = name.starts_with("__keyspace@") || name.starts_with("__keyevent@");
-  const bool comes_from_all = way == Way::pattern || (way == Way::channel && is_event);
+  const bool comes_from_all =
+      way == Way::pattern || (way == Way::channel && is_event_channel(name));
   if (comes_from_all && !router.deployment().has_slots()) return router.all_places();
   return {router.place_of_channel(name)};
 }

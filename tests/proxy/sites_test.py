@@ -170,3 +170,32 @@ def test_the_longest_pattern_that_matches_names_the_home(nodes: Nodes):
             proxy.call("INCR", key)
     assert ams.call("MGET", "lock:eu:1", "lock:us:1") == [b"2", None]
     assert fra.call("MGET", "lock:eu:1", "lock:us:1") == [None, b"2"]
+
+
+def test_a_command_with_keys_of_two_sites_waits_for_the_earlier_writes(nodes: Nodes):
+    sites = Sites(nodes, active_home=["lock:*", "fra"])
+    ams, fra = sites.nodes
+    client = proxy_in(nodes, sites, "ams").client()
+    for commands in ([("DEL", "lock:a", "cart")],
+                     [("MULTI",), ("DEL", "lock:a"), ("DEL", "cart"), ("EXEC",)],
+                     [("WATCH", "lock:a"), ("MULTI",), ("DEL", "cart"), ("EXEC",)],
+                     [("EVAL", "return redis.call('DEL', KEYS[2])", 2, "lock:a", "cart")]):
+        ams.call("CONFIG", "RESETSTAT")
+        sites.cut()
+        for command in [("SET", "cart", "secret"), *commands, ("SET", "lock:a", "later")]:
+            client.send(*command)
+        wait_until(lambda: int(ams.info("commandstats")["cmdstat_active|homes"].split(",")[0][6:]) > 5,
+                   "the proxy waits")
+        sites.mend()
+        replies = [client.answer() for _ in range(len(commands) + 2)]
+        sites.wait_equal()
+        assert fra.call("MGET", "cart", "lock:a") == [None, b"later"], replies
+
+
+def test_a_command_that_waits_in_vain_for_its_home_says_why(nodes: Nodes):
+    sites = Sites(nodes, active_home=["lock:*", "fra"])
+    proxy = proxy_in(nodes, sites, "ams", "--timeout", "2000")
+    sites.cut()
+    proxy.call("SET", "cart", 1)
+    assert "fra has not received the earlier writes" in proxy.error_of("DEL", "lock:a", "cart")
+    assert proxy.call("DEL", "lock:a", "untouched") == 0

@@ -116,9 +116,29 @@ Result<> home(Call& call) {
   return {};
 }
 
+Result<> delivery_to_home(Call& call) {
+  TRY(const DeferredReply client, defer_reply(call));
+  Node& node = node_of(call);
+  node.env().main_loop().post(
+      [&node, client, site = std::string(call.arg(2)), database = call.session.database,
+       keys = std::vector<std::string>(call.words.begin() + 3, call.words.end())] {
+        const Worker::Inside inside(node.main_worker());
+        const auto delivery = node.active_site().delivery_to(site, database, keys);
+        if (!delivery) return answer_error(client, delivery.error().reply_line());
+        answer(client, [offsets = *delivery](resp::ReplyWriter& reply) {
+          reply.array(2);
+          reply.integer(offsets.needed.bytes());
+          reply.integer(offsets.reached.bytes());
+        });
+      });
+  return {};
+}
+
 Result<> homes(Call& call) {
   const config::ActiveSite& settings = node_of(call).settings().replication.active;
   if (settings.name.empty()) return fail("This server has no active-site setting.");
+  if (call.size() == 3) return fail(Errc::syntax);
+  if (call.size() > 3) return delivery_to_home(call);
   call.reply.array(1 + 2 * settings.homes.size());
   call.reply.bulk(settings.name);
   for (const config::ActiveSite::Home& each : homes_in_order(settings)) {
@@ -184,13 +204,14 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "pattern site",
      .run = home},
     {.name = "active|homes",
-     .summary = "Returns the name of this site and the key patterns that have a home site.",
+     .summary = "Returns the key patterns that have a home site, or which writes a home has.",
      .complexity = "O(N) with N patterns",
      .since = "7.2.0",
      .group = Group::server,
-     .arity = exactly(2),
-     .flags = Flag::no_script | Flag::stale,
+     .arity = at_least(2),
+     .flags = Flag::no_script | Flag::stale | Flag::ends_batch,
      .categories = Category::connection,
+     .syntax = "[site name [name ...]]",
      .run = homes},
     {.name = "active|peer",
      .summary = "Carries the internal requests that active sites send to each other.",

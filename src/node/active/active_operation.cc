@@ -43,6 +43,30 @@ bool ActiveSite::is_in_step() {
              peers_, [](const SitePeer& peer) { return peer.state() == SiteLink::State::online; });
 }
 
+// Looking up keys in the journal stops all workers. It is therefore done only for a site that is
+// not online, which would not reach the end of our log soon.
+Result<ActiveSite::Delivery> ActiveSite::delivery_to(const std::string& site, unsigned database,
+                                                     std::span<const std::string> keys) {
+  if (!is_on() || !has_started_ || !leads_) return fail("This node is not the primary of a site.");
+  const auto peer = std::ranges::find(peers_, site, &SitePeer::name);
+  if (peer == peers_.end())
+    return fail(fmt::format("No other site is called '{}'.", site.substr(0, 128)));
+  Delivery delivery{.needed = node_.log().next(), .reached = log::Offset(0)};
+  read_log();
+  if (data().peers().has_reported(site))
+    delivery.reached = data().offset_reached(data().peers().has(site));
+  if (delivery.reached >= delivery.needed || peer->state() == SiteLink::State::online)
+    return delivery;
+  data().alone([&] {
+    const active::Site& ours = data().site();
+    (void)data().index_some(SIZE_MAX);
+    const auto has_writes = [&](Bytes key) { return ours.journal().has_writes(database, key); };
+    if (ours.rested().has(ours.trimmed()) && std::ranges::none_of(keys, has_writes))
+      delivery.needed = log::Offset(0);
+  });
+  return delivery;
+}
+
 std::string ActiveSite::info() {
   if (!is_on()) return "";
   if (has_started_) read_log();

@@ -56,6 +56,13 @@ class ActiveSite {
   std::list<SitePeer>& peers() { return peers_; }
   // Tracks how much of our log the other sites have, and the clients that are waiting for them.
   Acknowledgements& acknowledgements() { return acknowledgements_; }
+  // Another site has all present writes to the keys once it has reached the needed offset of our
+  // log.
+  struct Delivery {
+    log::Offset needed, reached;
+  };
+  Result<Delivery> delivery_to(const std::string& site, unsigned database,
+                               std::span<const std::string> keys);
   // `site` may be empty if there is only one other site.
   void verify(const DeferredReply& client, Bytes site);
   Result<> give_up(Bytes site);

@@ -21,9 +21,11 @@ constexpr std::size_t kClientsPerTurn = 256;
 constexpr std::uint64_t kClientsMeanwhile = 1'000'000;
 // The first byte of a message gives its kind.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
-constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q';
+constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q', kTopology = 'T';
 // Earlier versions cannot receive a client's state in parts, and accept one of up to this size.
 constexpr std::size_t kPartBytes = 176UL * 1024;
+// The topologies are sent before the successor reads, so they must fit into the socket's buffer.
+constexpr std::size_t kTopologyBytesMax = 16UL * 1024;
 static_assert(kPartBytes < os::MessageSocket::kBytesMax);
 
 std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
@@ -70,7 +72,11 @@ void Succession::inherit() {
   while (link_->wait(kPredecessorTimeoutMs) && link_->receive(message) == Status::ok) {
     if (message.text[0] == kLastSocket)
       return proxy_.count_clients_from(parse_unsigned(Bytes(message.text).substr(1)).value_or(0));
-    env_.main_loop().listening().inherited[message.text.substr(1)] = std::move(message.descriptor);
+    if (message.text[0] == kTopology)
+      proxy_.topologies().adopt(Bytes(message.text).substr(1));
+    else
+      env_.main_loop().listening().inherited[message.text.substr(1)] =
+          std::move(message.descriptor);
   }
   link_.reset();  // the predecessor has gone
 }
@@ -141,6 +147,9 @@ void Succession::pack(Bytes text, std::unique_ptr<Stream> stream) {
 void Succession::give_sockets() {
   for (const auto& [address, listener] : env_.main_loop().listening().open)
     (void)link_->send(kSocket + address, listener->descriptor());
+  // The beginning of a topology is enough to find the rest.
+  for (const std::string& text : proxy_.topologies().pack())
+    (void)link_->send(kTopology + text.substr(0, kTopologyBytesMax));
   (void)link_->send(kLastSocket + std::to_string(proxy_.last_client() + kClientsMeanwhile));
 }
 

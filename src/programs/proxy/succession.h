@@ -4,8 +4,8 @@
 //     serving -> a successor is started -> it serves: clients leave -> none is left, or time is up
 //
 // How it works  SIGUSR1 starts the program again from its file, with the same arguments. The two
-//               processes share a MessageSocket. The listening sockets and the known scripts are
-//               sent first. Once the successor serves, each client is sent at a moment when it has
+//               processes share a MessageSocket. The listening sockets, the topologies and the
+//               known scripts are sent first. Once the successor serves, each client is sent at a moment when it has
 //               no request in progress. Only this process can decrypt its TLS connections, so those
 //               stay here, and the process exits when they have ended.
 // Threads       Only the main loop's thread uses it.

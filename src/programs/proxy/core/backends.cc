@@ -13,8 +13,8 @@ constexpr std::size_t kLargeReply = 4UL * 1024 * 1024;
 }  // namespace
 
 Backends::Backends(Loop& loop, std::shared_ptr<const Pool> pool, std::uint64_t seed,
-                   const Operation& operation, ServerLog& log)
-    : loop_(loop), log_(log), pool_(std::move(pool)), rng_(seed) {
+                   const Operation& operation, ServerLog& log, Topologies& topologies)
+    : loop_(loop), log_(log), topologies_(topologies), pool_(std::move(pool)), rng_(seed) {
   if (operation.reply_max != 0)
     reply_bound_ = {std::max(operation.reply_max, kLargeReply), operation.too_large()};
   else
@@ -34,7 +34,9 @@ Backend& Backends::find(const Access& access) {
 }
 
 std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
+  share_topology();
   client::Deployment deployment = pool_->servers;
+  deployment.known = topologies_.find(pool_->servers);
   deployment.login.protocol = access.protocol;
   deployment.login.database = access.database;
   deployment.login.reply_bound = reply_bound_;
@@ -73,6 +75,21 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
   return backend;
 }
 
+// One Router speaks for all that have the same servers. A pinned backend of a ring has only one.
+void Backends::share_topology() {
+  const client::Deployment& servers = pool_->servers;
+  const auto is_watched = [](const auto& origin) { return !origin.sentinel_group.empty(); };
+  if (!servers.has_slots() && std::ranges::none_of(servers.origins, is_watched)) return;
+  std::set<std::size_t> heard;
+  for (const auto& [access, backend] : backends_) {
+    if (backend == nullptr || heard.contains(backend->first_origin)) continue;
+    const client::KnownTopology known = backend->router.known();
+    if (known.empty()) continue;
+    topologies_.update(servers, known);
+    heard.insert(backend->first_origin);
+  }
+}
+
 void Backends::on_event(const client::Router& from, const client::ServerEvent& event,
                         bool is_of_pool) {
   using Kind = client::ServerEvent::Kind;
@@ -87,7 +104,7 @@ void Backends::on_event(const client::Router& from, const client::ServerEvent& e
   if (is_ejected) ejected_.push_back(event.server);
   for (const auto& [access, backend] : backends_) {
     if (&backend->router != &from) backend->router.set_ejected(event.server, is_ejected);
-    backend->channels.follow_ring_soon();
+    backend->channels.follow_soon();
   }
 }
 
@@ -134,6 +151,7 @@ void Backends::connect() {
 }
 
 void Backends::change(std::shared_ptr<const Pool> pool, bool keeps_servers) {
+  share_topology();
   pool_ = std::move(pool);
   if (keeps_servers) return;
   for (auto& [access, backend] : backends_) {
@@ -147,6 +165,7 @@ void Backends::change(std::shared_ptr<const Pool> pool, bool keeps_servers) {
 
 void Backends::forget_unused() {
   const Instant now = loop_.now();
+  share_topology();
   for (const auto& [access, backend] : backends_) {
     backend->channels.tidy_up();
     test_servers_of_channels(*backend);

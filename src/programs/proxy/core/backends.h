@@ -22,9 +22,10 @@
 #include "base/rng.h"
 #include "client/router.h"
 #include "programs/proxy/core/channels.h"
-#include "programs/proxy/core/hot_values.h"
 #include "programs/proxy/core/statistics.h"
+#include "programs/proxy/hot/hot_values.h"
 #include "programs/proxy/links/server_log.h"
+#include "programs/proxy/links/topologies.h"
 #include "programs/proxy/pinning/key_prefix.h"
 #include "proxy_settings/settings.h"
 
@@ -52,7 +53,9 @@ struct Access {
 
 struct Backend {
   Backend(Loop& loop, const client::Deployment& deployment, std::uint64_t seed)
-      : router(loop, deployment, seed), channels(loop, router) {}
+      : router(loop, deployment, seed), channels(loop, router) {
+    if (deployment.has_slots()) router.set_on_route_changed([this] { channels.follow_soon(); });
+  }
 
   client::Router router;
   Channels channels;
@@ -70,7 +73,7 @@ struct Backend {
 class Backends {
  public:
   Backends(Loop& loop, std::shared_ptr<const Pool> pool, std::uint64_t seed,
-           const Operation& operation, ServerLog& log);
+           const Operation& operation, ServerLog& log, Topologies& topologies);
 
   const Pool& pool() const { return *pool_; }
   // Connects to the servers without waiting for the first request.
@@ -116,6 +119,7 @@ class Backends {
   }
 
   std::unique_ptr<Backend> make_backend(const Access& access);
+  void share_topology();
   void on_event(const client::Router& from, const client::ServerEvent& event, bool is_of_pool);
   void test_servers_of_channels(Backend& backend);
   void forget_refused();
@@ -127,6 +131,7 @@ class Backends {
 
   Loop& loop_;
   ServerLog& log_;
+  Topologies& topologies_;
   client::FlushList unflushed_;
   std::vector<Access> refused_;
   std::vector<Address> ejected_;

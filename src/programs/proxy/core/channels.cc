@@ -4,19 +4,25 @@
 #include <ranges>
 #include <utility>
 
-#include "client/subscriptions.h"
+#include "programs/proxy/core/channel_places.h"
 
 namespace banyan::proxy {
+namespace {
+
+constexpr Duration kPatience = 1s;
+
+}  // namespace
 
 std::vector<client::Place> Channels::places_for(const Channel& channel) const {
-  return client::find_channel_places(router_, channel.first, channel.second);
+  return find_places(router_, channel.first, channel.second);
 }
 
 client::Subscriber& Channels::subscriber_at(client::Place place) {
   std::unique_ptr<client::Subscriber>& subscriber = subscribers_[place];
   if (subscriber == nullptr) {
     subscriber = client::make_subscriber(
-        loop_, router_, place, [this](const client::Message& message) { on_message(message); });
+        loop_, router_, place,
+        [this, place](const client::Message& message) { on_message(place, message); });
     subscriber->set_on_complete([this] { on_complete(); });
     subscriber->set_on_unreachable([this] { on_complete(); });
     subscriber->set_on_refused(
@@ -38,22 +44,28 @@ void Channels::remove(ChannelClient& client, const Channel& channel) {
   if (found == clients_.end() || found->second.erase(&client) == 0 || !found->second.empty())
     return;
   clients_.erase(found);
-  // There may be a subscriber for each slot. In a ring, an ejection may have changed the place.
-  if (router_.deployment().has_slots())
+  // A cluster has a subscriber for each slot that has sharded channels.
+  if (router_.is_cluster() && channel.first == Way::shard)
     return subscriber_at(places_for(channel).front()).remove(channel.first, channel.second);
   for (const auto& [place, subscriber] : subscribers_)
     subscriber->remove(channel.first, channel.second);
 }
 
-void Channels::follow_ring() {
-  if (router_.has_one_group() || router_.deployment().has_slots()) return;
-  const std::vector<client::Place> members = router_.all_places();
-  std::erase_if(subscribers_,
-                [&](const auto& each) { return std::ranges::count(members, each.first) == 0; });
+void Channels::follow_servers() {
+  if (router_.has_one_group()) return;
+  const bool has_slots = router_.deployment().has_slots();
+  const std::vector<client::Place> members =
+      has_slots ? router_.group_places() : router_.all_places();
+  if (has_slots && std::exchange(groups_, members) == members) return;
+  std::erase_if(subscribers_, [&](const auto& each) {
+    return router_.names_group(each.first) && std::ranges::count(members, each.first) == 0;
+  });
   for (const Channel& channel : std::views::keys(clients_)) {
     const std::vector<client::Place> places = places_for(channel);
-    for (const auto& [place, subscriber] : subscribers_)
-      if (std::ranges::count(places, place) == 0) subscriber->remove(channel.first, channel.second);
+    if (!has_slots)
+      for (const auto& [place, subscriber] : subscribers_)
+        if (std::ranges::count(places, place) == 0)
+          subscriber->remove(channel.first, channel.second);
     for (const client::Place place : places)
       subscriber_at(place).add(channel.first, channel.second);
   }
@@ -70,10 +82,15 @@ std::vector<client::Place> Channels::incomplete_places() const {
 
 void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string reply,
                        std::vector<Channel> added, Duration timeout) {
-  Waiting waiting{&client, &pending, std::move(reply), std::move(added), loop_.now() + timeout};
+  Waiting waiting{.client = &client,
+                  .pending = &pending,
+                  .reply = std::move(reply),
+                  .added = std::move(added),
+                  .deadline = loop_.now() + timeout,
+                  .patient_until = loop_.now() + std::min(kPatience, timeout / 2)};
   if (is_confirmed(waiting)) return pending.on_reply(waiting.reply);
   set_receiving(client, waiting.added, false);
-  deadline_.ring_by(waiting.deadline);
+  deadline_.ring_by(waiting.patient_until);
   waiting_.push_back(std::move(waiting));
 }
 
@@ -87,17 +104,20 @@ void Channels::set_receiving(ChannelClient& client, const std::vector<Channel>& 
 
 // Only the servers that hold one of the added channels are waited for.
 bool Channels::is_confirmed(Waiting& waiting) const {
-  for (; waiting.confirmed < waiting.added.size(); ++waiting.confirmed)
-    for (const client::Place place : places_for(waiting.added[waiting.confirmed]))
-      if (is_awaited(place)) return false;
+  for (; waiting.confirmed < waiting.added.size(); ++waiting.confirmed) {
+    const std::vector<client::Place> places = places_for(waiting.added[waiting.confirmed]);
+    for (const client::Place place : places)
+      if (is_awaited(place, place == places.front(), waiting)) return false;
+  }
   return true;
 }
 
-bool Channels::is_awaited(client::Place place) const {
+bool Channels::is_awaited(client::Place place, bool is_first, const Waiting& waiting) const {
   const auto found = subscribers_.find(place);
   if (found == subscribers_.end() || found->second->is_complete()) return false;
-  const bool is_in_ring = place != client::kAnywhere && !router_.deployment().has_slots();
-  return !is_in_ring || !found->second->is_unreachable() ||
+  if (router_.deployment().has_slots())
+    return is_first || (!found->second->is_unreachable() && loop_.now() < waiting.patient_until);
+  return place == client::kAnywhere || !found->second->is_unreachable() ||
          router_.find_group(place)->has_alternatives;
 }
 
@@ -137,10 +157,12 @@ void Channels::on_refused(const Channel& channel, const std::string& error) {
 void Channels::tidy_up() {
   if (!clients_.empty()) return;
   subscribers_.clear();
+  groups_.clear();
   on_complete();  // for clients that have left
 }
 
 void Channels::expire() {
+  on_complete();  // for those whose patience has ended
   const Instant now = loop_.now();
   std::vector<Waiting> late;
   std::erase_if(waiting_, [&](Waiting& waiting) {
@@ -148,7 +170,8 @@ void Channels::expire() {
     late.push_back(std::move(waiting));
     return true;
   });
-  for (const Waiting& waiting : waiting_) deadline_.ring_by(waiting.deadline);
+  for (const Waiting& waiting : waiting_)
+    deadline_.ring_by(waiting.patient_until > now ? waiting.patient_until : waiting.deadline);
   std::string reason;
   for (const auto& [place, subscriber] : subscribers_)
     if (!subscriber->error().empty()) reason = ": " + subscriber->error();
@@ -160,8 +183,9 @@ void Channels::expire() {
   }
 }
 
-void Channels::on_message(const client::Message& message) {
-  if (message.kind != client::Message::Kind::message) return;
+void Channels::on_message(client::Place place, const client::Message& message) {
+  if (message.kind != client::Message::Kind::message || !is_passed_on(router_, place, message))
+    return;
   const Way way = !message.pattern.empty() ? Way::pattern
                   : message.is_sharded     ? Way::shard
                                            : Way::channel;

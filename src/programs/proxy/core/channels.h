@@ -5,7 +5,8 @@
 // Invariants   A client gets the reply to SUBSCRIBE after the server has confirmed the
 //              subscription, and gets no message of the channel before that. The reply does not
 //              wait for a server of a ring that is down and has no replicas: that server has no
-//              messages, and the subscription is made when it returns.
+//              messages, and the subscription is made when it returns. With slots, it waits for a
+//              second at most for the groups that take no part in PUBLISH (see channel_places.h).
 // Threads      Only the worker's thread uses it.
 // Failure      A client whose channels are not confirmed in time gets an error and is disconnected.
 //              Messages published during a reconnection are lost, as they are without a proxy.
@@ -47,7 +48,7 @@ class Channels {
       : loop_(loop),
         router_(router),
         deadline_(loop, [this] { expire(); }),
-        ring_changed_(loop, [this] { follow_ring(); }) {}
+        servers_changed_(loop, [this] { follow_servers(); }) {}
 
   void add(ChannelClient& client, const Channel& channel);
   void remove(ChannelClient& client, const Channel& channel);
@@ -57,8 +58,10 @@ class Channels {
                std::vector<Channel> added, Duration timeout);
   // Closes the connections if no channel is left. It is called periodically.
   void tidy_up();
-  // A server has been ejected or put back. The channels move on the next turn of the loop.
-  void follow_ring_soon() { ring_changed_.ring_by(loop_.now()); }
+  // The ring or the groups may have changed. The channels move on the next turn of the loop.
+  void follow_soon() {
+    if (!is_idle()) servers_changed_.ring_by(loop_.now());
+  }
   // Returns the places whose servers have not confirmed all their channels.
   std::vector<client::Place> incomplete_places() const;
   bool is_idle() const { return subscribers_.empty(); }
@@ -72,27 +75,29 @@ class Channels {
     std::string reply;
     std::vector<Channel> added;
     Instant deadline;
+    Instant patient_until;      // until then, it waits for the additional groups too
     std::size_t confirmed = 0;  // how many channels at the start of `added` are confirmed
   };
 
   std::vector<client::Place> places_for(const Channel& channel) const;
   client::Subscriber& subscriber_at(client::Place place);
-  void on_message(const client::Message& message);
+  void on_message(client::Place place, const client::Message& message);
   void set_receiving(ChannelClient& client, const std::vector<Channel>& channels,
                      bool is_receiving);
   bool is_confirmed(Waiting& waiting) const;
-  bool is_awaited(client::Place place) const;
+  bool is_awaited(client::Place place, bool is_first, const Waiting& waiting) const;
   void on_complete();
   void expire();
-  void follow_ring();
+  void follow_servers();
   void on_refused(const Channel& channel, const std::string& error);
 
   Loop& loop_;
   const client::Router& router_;
   std::map<Channel, Clients> clients_;
   std::map<client::Place, std::unique_ptr<client::Subscriber>> subscribers_;
+  std::vector<client::Place> groups_;  // with slots, the groups when the channels last moved
   std::vector<Waiting> waiting_;
-  client::Alarm deadline_, ring_changed_;
+  client::Alarm deadline_, servers_changed_;
 };
 
 }  // namespace banyan::proxy

@@ -71,7 +71,7 @@ void Connection::clear_output() {
 }
 
 void Connection::end_later() {
-  end_after_replies();
+  is_ending_ = true;
   expect_to_send();
 }
 

@@ -79,9 +79,7 @@ class Connection {
   bool is_output_full() const { return is_output_full_; }
 
   // ---- Ending.
-  // The connection is closed when a later write leaves no reply outstanding.
-  void end_after_replies() { is_ending_ = true; }
-  // The same, but the connection is also closed in this turn if no reply is outstanding.
+  // The connection is closed at the end of the first turn that leaves no reply outstanding.
   void end_later();
   bool is_ending() const { return is_ending_; }
   // Drops the output, and logs `reason` unless the connection is already evicted.

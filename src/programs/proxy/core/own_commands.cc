@@ -27,7 +27,7 @@ void run_echo(const Call& call) { call.reply_bulk(call.words()[1]); }
 
 void run_quit(const Call& call) {
   call.reply_ok();
-  call.client.connection().end_after_replies();
+  call.client.connection().end_later();
 }
 
 // Refuses an HTTP request. If it were forwarded, the server would close the connection that all
@@ -35,12 +35,15 @@ void run_quit(const Call& call) {
 void refuse_http(const Call& call) {
   ++call.client.login().pool().counters.client_errors;
   call.reply_error("ERR this port does not serve HTTP; use the proxy's --metrics address");
-  call.client.connection().end_after_replies();
+  call.client.connection().end_later();
 }
 
 void refuse_cluster(const Call& call) {
   call.reply_error("ERR This instance has cluster support disabled");
 }
+
+// The listener's settings decide which servers take reads.
+void run_without_effect(const Call& call) { call.reply_ok(); }
 
 void refuse_here(const Call& call) {
   call.reply_error(
@@ -86,8 +89,8 @@ constexpr OwnCommand kTable[] = {
     {.name = "psync", .run = refuse_here, .least = 1},
     on_channels("punsubscribe", run_unsubscribe, 1),
     closing("quit", run_quit),
-    {.name = "readonly", .run = refuse_cluster, .least = 1},
-    {.name = "readwrite", .run = refuse_cluster, .least = 1},
+    {.name = "readonly", .run = run_without_effect, .least = 1, .most = 1},
+    {.name = "readwrite", .run = run_without_effect, .least = 1, .most = 1},
     {.name = "replconf", .run = refuse_here, .least = 1},
     {.name = "replicaof", .run = refuse_here, .least = 1},
     {.name = "reset",

@@ -18,7 +18,8 @@ Proxy::Proxy(Env& env, Settings settings)
               .operation = settings_->operation,
               .meters = std::make_unique<Meters>(settings_->operation.limits,
                                                  settings_->operation.clients_max),
-              .server_log = std::make_unique<ServerLog>(env)} {}
+              .server_log = std::make_unique<ServerLog>(env),
+              .topologies = std::make_unique<Topologies>()} {}
 
 Proxy::~Proxy() {
   workers_.clear();  // their clients use the other members until they are destroyed

@@ -43,6 +43,7 @@ class Proxy {
   // Of the clients that could not leave, those that use TLS stay, and the others are disconnected.
   void end_hand_over();
   void resume(Bytes state, std::unique_ptr<Stream> stream);
+  Topologies& topologies() { return *common_.topologies; }
   // A successor continues after its predecessor's ids, so that all client ids are distinct.
   std::uint64_t last_client() const { return last_client_; }
   void count_clients_from(std::uint64_t id) { last_client_ = id; }

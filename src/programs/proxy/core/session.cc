@@ -123,7 +123,7 @@ void Session::run_requests(Bytes& bytes) {
     if (outcome == RequestInput::Outcome::need_more) return;
     if (outcome == RequestInput::Outcome::protocol_error) {
       client_.replies().add(encode_error("ERR " + input.protocol_error()));
-      return connection.end_after_replies();
+      return connection.end_later();
     }
     const std::size_t parsed = input.parsed_bytes();
     DCHECK(parsed > 0 && parsed <= bytes.size());

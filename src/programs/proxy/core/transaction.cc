@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/run_command.h"
+#include "programs/proxy/core/channel_places.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -20,7 +21,7 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   } else if (facts != nullptr && client::concerns_all_servers(*facts) && !router.has_one_group()) {
     wrong = fmt::format("ERR {} concerns all servers, but a transaction runs on only one",
                         upper(words[0]));
-  } else {
+  } else if (facts == nullptr || facts->name != "publish" || !hears_all_groups(router)) {
     const Result<client::Place> place =
         facts != nullptr ? find_place(router, *facts, words) : find_place_of_unknown(router, words);
     if (!place && facts == nullptr)

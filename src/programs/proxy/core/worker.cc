@@ -18,7 +18,8 @@ Worker::Worker(const Common& common, const SharedSettings& settings, Loop& loop,
     : rng_(seed), context_(common, loop, *this, settings->workers, rng_.next()) {
   for (const Pool& pool : settings->pools)
     pools_.push_back(std::make_unique<Backends>(loop, std::shared_ptr<const Pool>(settings, &pool),
-                                                rng_.next(), common.operation, *common.server_log));
+                                                rng_.next(), common.operation, *common.server_log,
+                                                *common.topologies));
 }
 
 Worker::~Worker() { sessions_.clear(); }
@@ -68,6 +69,7 @@ void Worker::accept(std::size_t pool, std::unique_ptr<Stream> stream, std::uint6
 
 // The sessions of a pool that is continued keep their Backends object.
 void Worker::change(const SharedSettings& settings, const Reload& plan) {
+  const Common& common = context_.common();
   std::vector<std::unique_ptr<Backends>> before = std::exchange(pools_, {});
   for (const std::size_t ended : plan.ended) {
     for (const auto& session : sessions_)
@@ -80,8 +82,8 @@ void Worker::change(const SharedSettings& settings, const Reload& plan) {
     std::shared_ptr<const Pool> pool(settings, &settings->pools[i]);
     if (!step.continues) {
       pools_.push_back(std::make_unique<Backends>(loop(), std::move(pool), rng_.next(),
-                                                  context_.common().operation,
-                                                  *context_.common().server_log));
+                                                  common.operation, *common.server_log,
+                                                  *common.topologies));
     } else {
       pools_.push_back(std::move(before[*step.continues]));
       change(*pools_.back(), std::move(pool), step.keeps_servers);

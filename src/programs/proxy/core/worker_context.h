@@ -17,13 +17,13 @@
 
 #include "base/env.h"
 #include "programs/proxy/core/backends.h"
-#include "programs/proxy/core/hot_keys.h"
 #include "programs/proxy/core/memory_account.h"
 #include "programs/proxy/core/meters.h"
 #include "programs/proxy/core/pending_reply.h"
 #include "programs/proxy/core/scripts.h"
 #include "programs/proxy/core/timing.h"
 #include "programs/proxy/core/user_file.h"
+#include "programs/proxy/hot/hot_keys.h"
 #include "programs/proxy/turns/agenda.h"
 #include "programs/proxy/turns/coalescing.h"
 
@@ -41,6 +41,7 @@ struct Common {
   Operation operation = {};
   std::unique_ptr<Meters> meters = {};
   std::unique_ptr<ServerLog> server_log = {};
+  std::unique_ptr<Topologies> topologies = {};
   std::unique_ptr<UserFile> user_file = {};  // null if the servers check the users
   SharedUsers users = {};                    // as read from the file at the start
 };

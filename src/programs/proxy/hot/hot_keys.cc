@@ -1,4 +1,4 @@
-#include "programs/proxy/core/hot_keys.h"
+#include "programs/proxy/hot/hot_keys.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "programs/proxy/core/hot_values.h"
+#include "programs/proxy/hot/hot_values.h"
 
 #include <utility>
 

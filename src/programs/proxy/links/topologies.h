@@ -1,0 +1,34 @@
+// Topologies: what a proxy has learned about the servers of each listener. Every login and worker
+// has a Router of its own. A new one starts from this knowledge, and so does the successor of the
+// process, because the servers in the URL may be gone by then.
+//
+// Invariants   Knowledge is passed on only to a listener with the same URLs.
+// Threads      Any thread may use it.
+// Failure      None.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "client/deployment.h"
+
+namespace banyan::proxy {
+
+class Topologies {
+ public:
+  // `servers` is the deployment as the listener's settings describe it.
+  void update(const client::Deployment& servers, const client::KnownTopology& newer);
+  client::KnownTopology find(const client::Deployment& servers) const;
+
+  // Each text describes one listener, for adopt() in another process.
+  std::vector<std::string> pack() const;
+  void adopt(Bytes text);
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<std::string, client::KnownTopology> known_;
+};
+
+}  // namespace banyan::proxy
