@@ -149,6 +149,7 @@ Result<Loaded> load(Files& files, const CommandLine& command_line, ReadStdin rea
   loaded.program = command_line.program;
   loaded.directory = files.working_directory().value_or("");
   ConfigReader reader(files, loaded.settings, command_line.sentinel, loaded.directory);
+  if (command_line.skips_modules) reader.skip_modules();
   if (!command_line.config_file.empty()) {
     TRY(const std::string directory, files.working_directory());
     loaded.config_file = absolute_path(directory, command_line.config_file);

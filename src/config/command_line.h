@@ -24,9 +24,10 @@ struct CommandLine {
   Mode mode = Mode::serve;
   bool sentinel = false;  // --sentinel, or a program called ...-sentinel
   bool read_stdin = false;
-  std::string program;      // as it was called
-  std::string config_file;  // as given; empty = none
-  std::string options;      // configuration text
+  bool skips_modules = false;  // the file is that of a Redis, whose modules do not matter
+  std::string program;         // as it was called
+  std::string config_file;     // as given; empty = none
+  std::string options;         // configuration text
 };
 
 // `arguments` starts with the program's name.

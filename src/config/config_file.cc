@@ -23,6 +23,13 @@ bool is_include(const std::vector<std::string>& words) {
   return words.size() == 2 && equals_ignoring_case(words.front(), "include");
 }
 
+// The modules that come with Redis 8 name their settings without a dot.
+bool is_for_module(Bytes name) {
+  constexpr Bytes kPrefixes[] = {"bf-", "cf-", "json-", "search-", "ts-", "vset-"};
+  return name == "loadmodule" || name.contains('.') ||
+         std::ranges::any_of(kPrefixes, [name](Bytes prefix) { return name.starts_with(prefix); });
+}
+
 std::string cannot_open(const std::string& path, const Error& error) {
   return fmt::format("Fatal error, can't open config file '{}': {}", path, error.describe());
 }
@@ -200,6 +207,7 @@ Result<> ConfigReader::run_other(const std::string& name, const std::vector<std:
     into_.sentinel.push_back(raw);
     return {};
   }
+  if (skips_modules_ && is_for_module(name)) return {};
   if (name == "loadmodule" && !words.empty())
     return fail("Modules are not supported, remove this line");
   if (name.find('.') != std::string::npos) {

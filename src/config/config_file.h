@@ -31,6 +31,8 @@ class ConfigReader {
         sentinel_mode_(sentinel_mode),
         directory_(std::move(directory)) {}
 
+  // Ignores the lines that load or configure modules, which are errors otherwise.
+  void skip_modules() { skips_modules_ = true; }
   Result<> read_file(const std::string& path);
   // `name` is what errors call the text: a path, "the command line".
   Result<> read_text(Bytes text, const std::string& name);
@@ -63,6 +65,7 @@ class ConfigReader {
   Files& files_;
   Settings& into_;
   const bool sentinel_mode_;
+  bool skips_modules_ = false;
   LoadState state_;
   std::string directory_;   // absolute; empty: names are taken as they are
   bool has_moved_ = false;  // by a `dir` line

@@ -163,3 +163,35 @@ def check_every_word_of_a_setting_is_accepted(nodes: Nodes, peer: str):
             ours.call("CONFIG", "SET", name, word)
             tried.add(word)
     assert tried & {"flushdb", "flush-before-load"}, tried
+
+
+@peers.needs("redis")
+def test_a_takeover_skips_modules_and_keeps_defragmentation_on(nodes: Nodes):
+    old = Old(nodes, program=peers.server("redis"))
+    old.file.write_text(old.file.read_text() + "loadmodule /none.so\nsearch-timeout 500\nother.size 1\n")
+    old.redis.call("VADD", "vectors", "VALUES", 2, 1, 2, "a")
+    try:
+        assert "vectorset" in old.take_over("--yes", status=1)
+        old.redis.call("DEL", "vectors")
+        assert "activedefrag" not in old.take_over("--yes")
+        assert old.redis.call("CONFIG", "GET", "activedefrag")[1] == b"yes"
+    finally:
+        old.end()
+
+
+@peers.needs("redis")
+def test_the_way_back_is_refused_before_redis_meets_a_library_or_user_that_it_refuses(nodes: Nodes):
+    old = Old(nodes, program=peers.server("redis"))
+    try:
+        old.take_over("--yes")
+        old.redis.call("FUNCTION", "LOAD", "#!lua name=shop\nserver.register_function('f', function() end)")
+        assert "the library shop" in old.take_over("--back", "--yes", status=1)
+        old.redis.call("FUNCTION", "DELETE", "shop")
+        old.redis.call("ACL", "SETUSER", "tenant", "db=1")
+        assert "the user tenant" in old.take_over("--back", "--yes", status=1)
+        assert old.redis.info("stats")["sync_full"] == "0" and old.redis.is_running()
+        old.redis.call("ACL", "DELUSER", "tenant")
+        old.take_over("--back", "--yes")
+        assert old.redis.call("ACL", "USERS") == [b"default"]
+    finally:
+        old.end()

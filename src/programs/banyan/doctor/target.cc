@@ -32,11 +32,12 @@ std::string password_from_environment() {
   return given == nullptr ? "" : given;
 }
 
-Result<Target> target_of_file(Files& files, const std::string& path) {
+Result<Target> target_of_file(Files& files, const std::string& path, Modules modules) {
   const bool is_sentinel = path.substr(path.rfind('/') + 1).starts_with("sentinel");
   config::CommandLine command_line;
   command_line.sentinel = is_sentinel;
   command_line.config_file = path;
+  command_line.skips_modules = modules == Modules::skipped;
   TRY(config::Loaded loaded, config::load(files, command_line, nullptr));
   const config::Settings& settings = loaded.settings;
   Access access{

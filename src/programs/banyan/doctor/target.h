@@ -10,6 +10,8 @@
 
 namespace banyan::doctor {
 
+enum class Modules : std::uint8_t { refused, skipped };  // the lines of a file that concern them
+
 struct Target {
   Access access{};
   std::string service{};    // its systemd unit, if it is a service of the package
@@ -19,7 +21,8 @@ struct Target {
 // `word` is FILE.conf, HOST:PORT, PORT, or the path of a socket. If the server's own password is
 // not known, $REDISCLI_AUTH is used, as redis-cli does.
 Result<Target> target_of(Files& files, const std::string& word);
-Result<Target> target_of_file(Files& files, const std::string& path);
+Result<Target> target_of_file(Files& files, const std::string& path,
+                              Modules modules = Modules::refused);
 std::string password_from_environment();  // $REDISCLI_AUTH
 // Configures TLS for connections to this server, if it requires TLS.
 Result<> prepare_tls(Env& env, const Target& target);

@@ -25,16 +25,26 @@ const config::Setting* movable(const std::string& name) {
   return stays ? nullptr : setting;
 }
 
+// Redis has defragmentation off by default, and Banyan has it on. Unless the file mentions it, the
+// running value is not the operator's choice.
+bool is_default_of_redis(const config::Places& places, const std::string& name, Bytes value) {
+  return name == "activedefrag" && value == "no" && !places.contains(name);
+}
+
 // Applies the settings that were changed while Redis ran. Immutable settings keep the values from
-// the file.
-void add_running(config::Config& config, const doctor::Fields& running, Configuration& to) {
+// the file. `places` has the settings that the file mentions.
+void add_running(config::Config& config, const config::Places& places,
+                 const doctor::Fields& running, Configuration& to) {
   for (const auto& [name, value] : running) {
     const config::Setting* setting = movable(name);
-    if (setting == nullptr || config::to_text(*setting, config.settings()) == value) continue;
+    if (setting == nullptr || config::to_text(*setting, config.settings()) == value ||
+        is_default_of_redis(places, name, value))
+      continue;
     const config::NameAndValue change{name, value};
     const bool is_set = config.set({&change, 1}).has_value();
     to.notes.push_back(fmt::format(
-        "{} differs from the value in the file; {}", name,
+        "{} differs from {}; {}", name,
+        places.contains(setting->name) ? "the value in the file" : "Banyan's default",
         is_set ? "the running value is taken over" : "its running value cannot be taken over"));
   }
 }
@@ -122,7 +132,7 @@ Result<Configuration> make_configuration(Files& files, const doctor::Target& red
   config::Loaded loaded = redis.loaded;
   TRY_DO(config::check_effects(loaded));
   config::Config config(std::move(loaded));
-  add_running(config, running, made);
+  add_running(config, redis.loaded.places, running, made);
   for (std::string& warning : config.take_warnings()) made.notes.push_back(std::move(warning));
   config.edit().replication.primary_host = redis.access.address.host;
   adapt_to_new_server(config.edit(), login_of(redis.access, config.settings().security, users),
@@ -143,7 +153,8 @@ doctor::Fields changed_settings(const doctor::Target& redis, const doctor::Field
                                   "replica-read-only"};
   config::Config config(config::Loaded(redis.loaded));
   Configuration unused;
-  add_running(config, running, unused);  // so that both values are formatted as Banyan does
+  // Afterwards, both values are formatted as Banyan does.
+  add_running(config, redis.loaded.places, running, unused);
   doctor::Fields changed;
   for (const auto& [name, value] : ours) {
     const config::Setting* setting = movable(name);

@@ -1,10 +1,12 @@
 #include "programs/banyan/takeover/obstacles.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <thread>
 
 #include "base/number.h"
+#include "client/command_facts.h"
 #include "resp/info_text.h"
 
 namespace banyan::takeover {
@@ -27,15 +29,23 @@ bool is_watched(RemoteServer& redis) {
   return count && count->items.size() == 2 && count->items[1].integer > 0;
 }
 
-// Redis 8 and Valkey 9 list parts of themselves as modules. Vector sets are refused when they load.
-std::string loaded_module(RemoteServer& redis) {
-  const auto modules = redis.ask({"MODULE", "LIST"});
-  for (std::size_t i = 0; modules && i < modules->items.size(); ++i) {
-    const auto& facts = modules->items[i].items;
-    std::string name = facts.size() > 1 ? facts[1].text : "?";
-    if (name != "vectorset" && name != "lua") return name;
+// Redis 8 and Valkey 9 list parts of themselves as modules.
+std::vector<std::string> loaded_modules(RemoteServer& redis) {
+  std::vector<std::string> names;
+  const resp::Value modules = redis.ask({"MODULE", "LIST"}).value_or(resp::Value());
+  for (const resp::Value& module : modules.items) {
+    std::string name = module.items.size() > 1 ? module.items[1].text : "?";
+    if (name != "vectorset" && name != "lua") names.push_back(std::move(name));
   }
-  return "";
+  return names;
+}
+
+// A key of a module ends the copy, but an index is no key and would be lost in silence.
+Result<> check_indexes(RemoteServer& redis) {
+  const auto indexes = redis.ask({"FT._LIST"});
+  if (!indexes || indexes->items.empty()) return {};
+  return fail(fmt::format("{} has the search index {}, and Banyan has no search module.",
+                          redis.name(), indexes->items[0].text));
 }
 
 // Returns one number from a line such as "keys=1,expires=0".
@@ -132,14 +142,33 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
         name, field(info, "master_host"), field(info, "master_port"), kGuide));
   if (parse_int(Bytes(version).substr(0, version.find('.'))).value_or(0) < kVersionMin)
     return fail(fmt::format("Redis {} cannot give up its port while it runs. {}", version, kGuide));
-  if (const std::string module = loaded_module(redis); !module.empty())
-    return fail(fmt::format("{} uses modules ({}), which Banyan does not load.", name, module));
+  if (!loaded_modules(redis).empty()) TRY_DO(check_indexes(redis));
   const auto needed = static_cast<std::uint64_t>(number(info, "used_memory"));
   if (machine.memory_free_bytes > 0 && needed > machine.memory_free_bytes)
     return fail(fmt::format(
         "The second copy of the data needs {} MB while both servers run, but only {} MB are free.",
         needed >> 20, machine.memory_free_bytes >> 20));
   return info;
+}
+
+std::string note_on_modules(RemoteServer& redis) {
+  constexpr Bytes kPrefix = "cmdstat_";
+  const std::vector<std::string> modules = loaded_modules(redis);
+  if (modules.empty()) return "";
+  std::vector<std::string> used;
+  const Fields statistics = redis.info("commandstats").value_or(Fields{});
+  for (const auto& [name, line] : statistics) {
+    const std::string command = lower(Bytes(name).substr(std::min(kPrefix.size(), name.size())));
+    const Bytes words[] = {command};
+    if (command.contains('.') && command != "ft._list" && client::find_command(words) == nullptr)
+      used.push_back(upper(command));
+  }
+  return fmt::format(
+      "Banyan does not load the modules {}. The copy fails if a key has a type that Banyan lacks{}",
+      fmt::join(modules, ", "),
+      used.empty() ? ""
+                   : fmt::format(". Clients have used these commands, which Banyan lacks: {}",
+                                 fmt::join(used, ", ")));
 }
 
 Result<bool> is_ours_running(RemoteServer& server) {

@@ -29,4 +29,7 @@ Result<> examine_pair(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
 Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
                       const doctor::Fields& before);
 
+// Returns what the operator should know about the modules of Redis, or an empty string.
+std::string note_on_modules(doctor::RemoteServer& redis);
+
 }  // namespace banyan::takeover

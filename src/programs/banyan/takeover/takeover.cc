@@ -122,7 +122,7 @@ std::vector<std::uint16_t> ports_after(std::uint16_t port) {
 }
 
 Result<Target> Takeover::target_of(const std::string& file) {
-  TRY(Target target, doctor::target_of_file(files_, file));
+  TRY(Target target, doctor::target_of_file(files_, file, doctor::Modules::skipped));
   if (options_.user.empty()) return target;
   const char* const password = std::getenv("REDISCLI_AUTH");
   if (password == nullptr) return fail("--user needs the password of that user in REDISCLI_AUTH.");
@@ -165,8 +165,9 @@ Result<> Takeover::go() {
   TRY(const Fields running, old.config("*"));
   TRY_DO(check_conflicts(running, options_));
   TRY(const std::vector<std::string> users, users_of(old));
-  TRY(const Configuration configuration,
-      make_configuration(files_, redis, running, users, options_));
+  TRY(Configuration configuration, make_configuration(files_, redis, running, users, options_));
+  if (std::string note = note_on_modules(old); !note.empty())
+    configuration.notes.push_back(std::move(note));
   if (files_.exists(options_.file)) {
     TRY(const Target present, target_of(options_.file));
     RemoteServer server(loop_, present.access);
@@ -320,6 +321,7 @@ Result<> Takeover::go_back() {
   RemoteServer ours(loop_, present.access);
   RemoteServer old(loop_, access_of_replica(redis));
   TRY_DO(examine_pair(ours, old));
+  TRY_DO(examine_refusals(ours, old));
   const std::uint16_t port = present.access.address.port;
   if (!options_.is_confirmed) {
     fmt::print(

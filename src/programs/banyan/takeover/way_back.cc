@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
+#include <thread>
 
+#include "client/sentinels.h"
 #include "programs/banyan/takeover/configuration.h"
 
 namespace banyan::takeover {
@@ -40,7 +43,66 @@ Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
   return {};
 }
 
+// The result is empty if the command is forbidden or renamed.
+std::map<std::string, std::string> libraries_of(RemoteServer& server) {
+  std::map<std::string, std::string> libraries;
+  const resp::Value listed = server.ask({"FUNCTION", "LIST", "WITHCODE"}).value_or(resp::Value());
+  for (const resp::Value& library : listed.items) {
+    const resp::Value* const name = client::find_field(library, "library_name");
+    const resp::Value* const code = client::find_field(library, "library_code");
+    if (name != nullptr && code != nullptr) libraries[name->text] = code->text;
+  }
+  return libraries;
+}
+
+// As a replica, Redis has been sent each library, so it has refused those that it still lacks when
+// it has caught up.
+Result<> check_libraries(RemoteServer& ours, RemoteServer& redis) {
+  constexpr int kAttemptsMax = 1000;
+  const auto wanted = libraries_of(ours);
+  if (wanted.empty()) return {};
+  TRY(const Fields leader, ours.info("replication"));
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    TRY(const Fields follower, redis.info("replication"));
+    if (doctor::number(follower, "slave_repl_offset") >=
+        doctor::number(leader, "master_repl_offset"))
+      break;
+    std::this_thread::sleep_for(10ms);
+  }
+  auto present = libraries_of(redis);
+  for (const auto& [name, code] : wanted)
+    if (present[name] != code)
+      return fail(fmt::format(
+          "Redis on {} has not loaded the library {}; its log says why. It would exit if it copied "
+          "the data again. Banyan continues to serve. Replace that library with one that Redis "
+          "accepts, or delete it, and try again.",
+          redis.name(), name));
+  return {};
+}
+
+// Each set of rules is tried on a disabled user, which is deleted again.
+Result<> check_users(RemoteServer& ours, RemoteServer& redis) {
+  const std::string trial = "banyan-takeover-trial";
+  TRY(const RulesByName wanted, rules_of(ours));
+  Result<> outcome;
+  for (const auto& [name, rules] : wanted) {
+    std::vector<std::string> command{"ACL", "SETUSER", trial, "reset"};
+    command.insert(command.end(), rules.begin(), rules.end());
+    command.emplace_back("off");
+    if (const auto set = redis.ask(command); !set && outcome)
+      outcome = fail(fmt::format("Redis refuses the user {}: {}", name, set.error().text()));
+  }
+  const auto deleted = redis.ask({"ACL", "DELUSER", trial});
+  if (outcome && !deleted) return std::unexpected(deleted.error());
+  return outcome;
+}
+
 }  // namespace
+
+Result<> examine_refusals(RemoteServer& ours, RemoteServer& redis) {
+  TRY_DO(check_libraries(ours, redis));
+  return check_users(ours, redis);
+}
 
 Result<std::vector<std::string>> users_of(RemoteServer& server) {
   TRY_IN(const resp::Value listed, server.ask({"ACL", "LIST"}), "the users cannot be taken over");

@@ -19,4 +19,8 @@ Result<std::vector<std::string>> users_of(doctor::RemoteServer& server);
 Result<std::vector<std::string>> carry_back(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
                                             const doctor::Target& redis_file);
 
+// Fails if Redis would refuse a library or a user that Banyan has. Redis exits if a snapshot has a
+// library that it cannot load, so this must precede the copy.
+Result<> examine_refusals(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
+
 }  // namespace banyan::takeover
