@@ -24,7 +24,7 @@ void parse_and_make_anew(Bytes dump) {
   std::string anew;
   begin_dump(anew, parsed->type);
   anew += parsed->payload;
-  end_dump(anew);
+  end_dump(anew, parsed->version);
   const auto again = parse_dump(anew);
   CHECK(again && again->type == parsed->type && again->payload == parsed->payload);
   if (parsed->type != RdbType::string) return;
@@ -52,6 +52,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Bytes bytes(reinterpret_cast<const char*>(data), size);
   parse_and_make_anew(bytes);
   parse_and_make_anew(std::string(bytes) + std::string("\x0a\0\0\0\0\0\0\0\0\0", 10));
+  parse_and_make_anew(std::string(bytes) + std::string("\x0f\0\0\0\0\0\0\0\0\0", 10));
   round_trip(bytes, Compression::off);
   round_trip(bytes, Compression::lzf);
   return 0;

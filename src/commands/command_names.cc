@@ -82,11 +82,7 @@ constexpr CategoryRule kCategories[] = {
      [](const CommandSpec& spec) {
        return commands::has(spec.flags, Flag::readonly) && spec.group != Group::scripting;
      }},
-    {"write",
-     [](const CommandSpec& spec) {
-       // CLUSTER FLUSHSLOT deletes keys, though it is not dispatched as a write.
-       return commands::has(spec.flags, Flag::write) || spec.name == "cluster|flushslot";
-     }},
+    {"write", is_flagged<Flag::write>},
     {"set",
      [](const CommandSpec& spec) {
        return spec.group == Group::set || has(spec.categories, Category::set);

@@ -20,11 +20,13 @@
 
 namespace banyan::commands {
 
-// What to do with an expired key.
+// What a command does with the expired keys and fields that it meets. Runner::begin() decides that
+// once for each command.
 enum class ExpiryMode : std::uint8_t {
-  remove,  // primary: delete it, and log that
-  hide,    // replica, for its clients: act as if it were deleted, until the primary says so
-  ignore,  // replica, applying its primary's stream: the primary decides
+  remove,          // it deletes them, and logs that
+  remove_locally,  // the same on a writable replica, which must itself expire what it is given
+  hide,            // it does not see them, but leaves them to whoever may still renew them
+  ignore,          // it sees them, because it repeats what another server has decided
 };
 
 // Kinds of keyspace events, by the letters of notify-keyspace-events.
@@ -87,7 +89,8 @@ struct KeyCounters {
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
   std::uint64_t expired = 0;
-  std::uint64_t expired_fields = 0;  // of hashes
+  std::uint64_t expired_fields = 0;                               // of hashes
+  std::uint64_t expired_unasked = 0, expired_fields_unasked = 0;  // in the background
   std::uint64_t evicted = 0;
 };
 
@@ -106,8 +109,6 @@ struct Context {
   KeyCounters counters = {};
   UnixMs now = 0;  // of the batch being run
   ExpiryMode expiry = ExpiryMode::remove;
-  // Under ExpiryMode::remove: expired data are only hidden, because another site may renew them.
-  bool keeps_expired = false;
   bool touch = true;  // reading a key renews its access clock (CLIENT NO-TOUCH: not)
   bool lfu = false;   // the access clock counts uses instead of seconds
   bool lrm = false;   // only writes renew it
@@ -129,6 +130,7 @@ struct Context {
   std::size_t memory_limit = SIZE_MAX;      // maxmemory
   std::size_t script_bytes_max = SIZE_MAX;  // for an interpreter, under maxmemory-auto
   bool in_script = false;
+  bool lua_legacy_results = false;
   bool verifies_dumps = true;  // RESTORE looks at the checksum
   config::RdbFormat rdb_format = config::RdbFormat::automatic;
   // Words of the command that lie in blobs of their own, for Database::value_of().
@@ -139,6 +141,8 @@ struct Context {
   Bytes own_deletion = "DEL";
   // Of one of several active sites: the log then names each member that a command changes.
   const SiteRules* site = nullptr;
+
+  bool removes_expired() const { return expiry <= ExpiryMode::remove_locally; }
 
   // Copies the time, and the members that follow from the node's settings, for a thread that runs
   // commands in place of the owner of `other`.

@@ -12,15 +12,7 @@ using store::Table;
 
 // Removes or hides an expired key. True when the key is not to be seen.
 bool Database::drop_expired(Table& table, const Key& key, const Table::Slot& slot) {
-  switch (context_.expiry) {
-    case ExpiryMode::ignore:
-      return false;
-    case ExpiryMode::hide:
-      return true;
-    case ExpiryMode::remove:
-      if (context_.keeps_expired) return true;
-      break;
-  }
+  if (!context_.removes_expired()) return context_.expiry == ExpiryMode::hide;
   dispose(table.remove(slot));
   ++context_.counters.expired;
   const std::string deletion = resp::by_server(context_.expiry_deletion);
@@ -90,12 +82,7 @@ Result<const Entry*> Database::find(const Key& key, values::Type type) {
 [[gnu::always_inline]] inline Database::Place Database::place_hot(const Key& key) {
   Table& table = context_.keyspace.table(number_, key);
   const Table::Slot slot = live_slot(table, key);
-  if (!slot) {
-    // A writable replica's own write: what is hidden would be in the way of the new entry.
-    if (context_.expiry == ExpiryMode::hide) [[unlikely]]
-      if (const Table::Slot hidden = table.find(key.text, key.hash)) dispose(table.remove(hidden));
-    return {};
-  }
+  if (!slot) return {};
   if (context_.touch && !context_.lrm) touch(*slot.entry(), context_);
   return {&table, slot};
 }
@@ -154,8 +141,7 @@ void Database::set_string(const Key& key, const StringValue& value, UnixMs expir
   Table& table = context_.keyspace.table(number_, key);
   Table::Slot slot = table.find(key.text, key.hash);
   // Where expiry is not ours to carry out, an expired one is simply replaced.
-  if (slot && slot.entry()->is_expired(context_.now) && context_.expiry == ExpiryMode::remove)
-      [[unlikely]] {
+  if (slot && slot.entry()->is_expired(context_.now) && context_.removes_expired()) [[unlikely]] {
     drop_expired(table, key, slot);
     slot = {};
   }

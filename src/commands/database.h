@@ -117,10 +117,10 @@ class Database {
     if (before != after) notify(key, EventKind::type_changed, "type_changed");
   }
 
-  // True when `at` is not in the future, and expiry is ours to carry out: then setting that expiry
-  // must delete the key instead (EXPIRE with a past time).
+  // True when `at` is not in the future, and the command repeats no other server's: then setting
+  // that expiry must delete the key instead (EXPIRE with a past time).
   bool is_past(UnixMs at) const {
-    return context_.expiry == ExpiryMode::remove && at <= context_.now;
+    return context_.expiry != ExpiryMode::ignore && at <= context_.now;
   }
 
  private:
@@ -136,7 +136,7 @@ class Database {
   store::StringValue value_apart(Bytes word);
 
   void note_own_expiry(Bytes key, UnixMs expiry) {
-    if (context_.expiry == ExpiryMode::hide && expiry != kNoExpiry) [[unlikely]]
+    if (context_.expiry == ExpiryMode::remove_locally && expiry != kNoExpiry) [[unlikely]]
       context_.own_expiring.emplace(expiry, OwnKey{number_, std::string(key)});
   }
   Table::Slot live_slot(Table& table, const Key& key);

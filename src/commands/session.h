@@ -64,6 +64,7 @@ struct Session {
   bool is_asking = false;         // ASKING came right before this command or transaction
   bool imports_slots = false;     // it is a node that sends us whole slots, and what happens there
   bool is_import_source = false;  // CLIENT IMPORT-SOURCE
+  bool knows_databases = false;   // it has asked for the setting cluster-databases
   bool uses_ipv6 = false;         // its connection
   bool uses_tls = false;
   // What was written for it since its output was last looked at may show data.

@@ -72,6 +72,11 @@ enum class Flag : std::uint64_t {
   in_stream = 1ULL << 35,    // a primary's stream carries it, though it changes nothing: SELECT
   needs_saves = 1ULL << 36,  // refused like a write while saving fails
   moves_keys = 1ULL << 37,   // MIGRATE: where its keys are is its own matter
+  // A write that does nothing if it finds nothing, such as LPOP or EXPIRE. Applications send these
+  // as readily as reads.
+  probes = 1ULL << 38,
+  // It deletes keys that no argument names, in all databases.
+  empties_slots = 1ULL << 39,
 };
 constexpr Flag operator|(Flag a, Flag b) {
   return static_cast<Flag>(static_cast<std::uint64_t>(a) | static_cast<std::uint64_t>(b));

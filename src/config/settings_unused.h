@@ -35,6 +35,15 @@ struct Unused {
   std::int64_t rdma_port = 0;
   std::int64_t rdma_rx_size = 1048576;
   std::int64_t rdma_completion_vector = -1;
+  std::int64_t cluster_slot_migration_max_archived_tasks = 32;
+  std::int64_t cluster_slot_migration_sync_buffer_drain_timeout = 60000;
+  std::int64_t cluster_message_gossip_perc = 10;
+  bool lazyexpire_nested_arbitrary_keys = true;
+  bool lua_enable_insecure_api = false;
+  bool io_threads_always_active = false;
+  std::int64_t min_io_threads_avoid_copy_reply = 7;
+  std::int64_t min_string_size_avoid_copy_reply = 16384;
+  std::int64_t min_string_size_avoid_copy_reply_threaded = 65536;
   friend bool operator==(const Unused&, const Unused&) = default;
 };
 

@@ -35,6 +35,11 @@ constexpr Setting kTable[] = {
      .summary =
          "When a script has run for this many milliseconds, the clients that wait for it receive a "
          "BUSY error, and SCRIPT KILL can stop it; 0 lets scripts run indefinitely."},
+    {.name = "lua-legacy-results",
+     .kind = boolean<In<&Limits::lua_legacy_results>>(),
+     .summary = "Makes Lua's library functions return [what they did with "
+                "LuaJIT](scripts.md#results-of-luajit), "
+                "instead of what they return in Redis."},
     {.name = "tracking-table-max-keys",
      .kind = integer<In<&Limits::tracking_table_keys>>(0, kInt64Max),
      .extreme = {1, 8},

@@ -236,7 +236,7 @@ constexpr Setting kTable[] = {
      .kind = boolean<In<&Replication::import_mode>>(),
      .summary = "Suspends eviction and background expiry while a tool copies data to this primary. "
                 "The tool sends CLIENT IMPORT-SOURCE ON on its connection, which then also sees "
-                "expired keys."},
+                "expired keys. The reads of other clients neither see nor delete them."},
     {.name = "propagation-error-behavior",
      .kind = choice<In<&Replication::propagation_errors>>(kPropagationErrors),
      .summary = "Determines what happens when a write from the primary or from the append-only "

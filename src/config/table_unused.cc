@@ -11,6 +11,17 @@ consteval Setting unused(std::string_view name, Kind kind, std::string_view summ
   return {.name = name, .kind = kind, .effect = Effect::none, .summary = summary};
 }
 
+// The other products leave such a setting out of CONFIG GET *.
+consteval Setting hidden(std::string_view name, Kind kind, std::string_view summary,
+                         std::string_view alias = {}) {
+  Setting setting = unused(name, kind, summary);
+  setting.flags = Flag::hidden;
+  setting.aliases[0].name = alias;
+  return setting;
+}
+
+constexpr std::string_view kNoCopies = "No effect: large values are never copied into replies.";
+
 constexpr Setting kUnusedTable[] = {
     unused(
         "aof-load-corrupt-tail-max-size",
@@ -59,7 +70,7 @@ constexpr Setting kUnusedTable[] = {
     unused("log-timestamp-format", text<InUnused<&Unused::log_timestamp_format>>(),
            "No effect: the log has the format of Redis."),
     unused("rdb-version-check", text<InUnused<&Unused::rdb_version_check>>(),
-           "No effect: a file of an unknown version is always refused."),
+           "No effect: a file of a newer version is always loaded if all its records are known."),
     unused("hash-seed", optional_text<InUnused<&Unused::hash_seed>>(),
            "No effect: each server generates its own random seed."),
     unused("mptcp", boolean<InUnused<&Unused::mptcp>>(), "No effect: connections use plain TCP."),
@@ -74,6 +85,34 @@ constexpr Setting kUnusedTable[] = {
     unused("rdma-completion-vector",
            integer<InUnused<&Unused::rdma_completion_vector>>(-1, kInt64Max),
            "No effect: RDMA is not supported."),
+    hidden("cluster-slot-migration-max-archived-tasks",
+           integer<InUnused<&Unused::cluster_slot_migration_max_archived_tasks>>(0, kInt64Max),
+           "No effect: see `cluster-slot-migration-log-max-len`."),
+    hidden(
+        "cluster-slot-migration-sync-buffer-drain-timeout",
+        integer<InUnused<&Unused::cluster_slot_migration_sync_buffer_drain_timeout>>(0, kInt64Max),
+        "No effect: a slot migration has built-in time limits."),
+    hidden("cluster-message-gossip-perc",
+           integer<InUnused<&Unused::cluster_message_gossip_perc>>(0, 100),
+           "No effect: the share of the nodes that a message describes is built in."),
+    hidden("lazyexpire-nested-arbitrary-keys",
+           boolean<InUnused<&Unused::lazyexpire_nested_arbitrary_keys>>(),
+           "No effect: scripts and transactions treat expired keys as other commands do."),
+    hidden("lua-enable-insecure-api", boolean<InUnused<&Unused::lua_enable_insecure_api>>(),
+           "No effect: scripts never have `getfenv`, `setfenv` or `newproxy`.",
+           "lua-enable-deprecated-api"),
+    hidden("io-threads-always-active", boolean<InUnused<&Unused::io_threads_always_active>>(),
+           "No effect: all worker threads are always active."),
+    hidden("min-io-threads-avoid-copy-reply",
+           integer<InUnused<&Unused::min_io_threads_avoid_copy_reply>>(0, kInt64Max), kNoCopies),
+    hidden("min-string-size-avoid-copy-reply",
+           integer<InUnused<&Unused::min_string_size_avoid_copy_reply>>(0, kInt64Max,
+                                                                        Notation::memory),
+           kNoCopies),
+    hidden("min-string-size-avoid-copy-reply-threaded",
+           integer<InUnused<&Unused::min_string_size_avoid_copy_reply_threaded>>(0, kInt64Max,
+                                                                                 Notation::memory),
+           kNoCopies),
 };
 static_assert(valid(kUnusedTable));
 

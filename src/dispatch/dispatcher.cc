@@ -264,7 +264,7 @@ void Dispatcher::silence(Session& session, const CommandSpec* spec, resp::Output
 Result<> Dispatcher::perform_hot(Session& session, const Request& request, const Hold& hold,
                                  Bytes input, resp::Output& output) {
   commands::Context& context = runner_.context();
-  runner_.begin(session);
+  runner_.begin(session, *request.found.spec);
   session.shows_data |= may_show_data(request.found.spec->flags);
   if (hold.kind == Hold::Kind::shared && context.expiry == ExpiryMode::remove) [[unlikely]]
     context.expiry = ExpiryMode::hide;
@@ -298,7 +298,7 @@ Result<> Dispatcher::perform(Session& session, const Request& request, const Hol
   if (state == nullptr || !state->receipt || !has(spec.flags, Flag::blocking) ||
       !has(spec.flags, Flag::write))
     return perform_hot(session, request, hold, input, output);
-  runner_.begin(session);
+  runner_.begin(session, spec);
   session.shows_data = true;
   const Invocation command{
       .found = request.found, .words = batch_.words(request), .keys = batch_.keys(request)};

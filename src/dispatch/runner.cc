@@ -8,22 +8,20 @@ using commands::ExpiryMode;
 using commands::Session;
 using commands::SessionKind;
 
-// While writes are paused, the data set must not change, expired keys included.
-void Runner::restrict_expiry(const Session& session) {
+// A write must delete the expired data that it meets, because its replicas would find them. Other
+// commands leave them if somebody else may still renew them (a primary, a copying tool or another
+// site), or if the data set must not change.
+ExpiryMode Runner::choose_expiry(const Session& session, const commands::CommandSpec& spec) const {
   const Policy& policy = shared_.policy;
-  if (session.imports_slots ||
-      (session.is_import_source && policy.imports && !policy.is_replica)) {  // the owner decides
-    context_.expiry = ExpiryMode::ignore;
-    return;
-  }
-  if (policy.loading || policy.is_replica || policy.pause != PauseKind::none)
-    context_.expiry = session.kind == SessionKind::normal ? ExpiryMode::hide : ExpiryMode::ignore;
-}
-
-void Runner::note_local_write() {
-  const Policy& policy = shared_.policy;
-  if (context_.effects.dirty() != 0 && policy.is_replica && !policy.replica_read_only)
-    stats_.has_local_write = true;
+  const bool is_imported = session.is_import_source && policy.imports && !policy.is_replica;
+  const bool is_held = policy.loading || policy.is_replica || policy.pause != PauseKind::none;
+  if (session.imports_slots || is_imported || (is_held && session.kind != SessionKind::normal))
+    return ExpiryMode::ignore;
+  const bool writes = has(spec.flags, commands::Flag::write);
+  if (policy.is_replica) return writes ? ExpiryMode::remove_locally : ExpiryMode::hide;
+  const bool is_left = is_held || policy.imports || context_.site != nullptr;
+  return is_left && (!writes || has(spec.flags, commands::Flag::probes)) ? ExpiryMode::hide
+                                                                         : ExpiryMode::remove;
 }
 
 void Runner::begin_change() {

@@ -34,12 +34,12 @@ class Runner {
   const WorkerStats& stats() const { return stats_; }
 
   // Makes the context ready for a command of `session`.
-  void begin(const commands::Session& session) {
+  void begin(const commands::Session& session, const commands::CommandSpec& spec) {
     client_ = session.id;
     const Policy& policy = shared_.policy;
     context_.expiry = commands::ExpiryMode::remove;
-    if (policy.restricted || session.imports_slots) [[unlikely]]
-      restrict_expiry(session);
+    if (policy.restricted || session.imports_slots || context_.site != nullptr) [[unlikely]]
+      context_.expiry = choose_expiry(session, spec);
     context_.touch = !session.no_touch;
     context_.effects.begin(shared_.log.active() && !policy.is_replica && !policy.loading);
   }
@@ -57,9 +57,8 @@ class Runner {
   std::int64_t log(unsigned database, std::span<const Bytes> words, Bytes raw) {
     stats_.dirty += context_.effects.dirty();
     if (context_.effects.wanted()) return append(database, words, raw);
-    // Expired keys are hidden only from the commands of clients, and not from those of a primary.
-    if (context_.expiry == commands::ExpiryMode::hide) [[unlikely]]
-      note_local_write();
+    if (context_.expiry == commands::ExpiryMode::remove_locally) [[unlikely]]
+      stats_.has_local_write |= context_.effects.dirty() != 0;
     return 0;
   }
 
@@ -126,8 +125,8 @@ class Runner {
  private:
   void observe(const commands::Session& session, const Invocation& command,
                std::size_t reply_bytes);
-  void note_local_write();
-  void restrict_expiry(const commands::Session& session);
+  commands::ExpiryMode choose_expiry(const commands::Session& session,
+                                     const commands::CommandSpec& spec) const;
   void end_slow(const commands::Session& session, const Invocation& command, Ticks took);
   std::int64_t append(unsigned database, std::span<const Bytes> words, Bytes raw);
 

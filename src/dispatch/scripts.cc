@@ -253,13 +253,15 @@ Result<> Scripts::run(Call& call) {
   const auto keys = static_cast<std::size_t>(*count);
   begin(program->is_function ? scripts::RunningScript::Kind::function
                              : scripts::RunningScript::Kind::script);
-  const auto outcome = engine.for_host(*this).run({.reference = reference,
-                                                   .is_function = program->is_function,
-                                                   .name = program->name,
-                                                   .keys = call.words.subspan(3, keys),
-                                                   .arguments = call.words.subspan(3 + keys),
-                                                   .bytes_max = context.script_bytes_max},
-                                                  call.reply);
+  const auto outcome =
+      engine.for_host(*this).run({.reference = reference,
+                                  .is_function = program->is_function,
+                                  .name = program->name,
+                                  .keys = call.words.subspan(3, keys),
+                                  .arguments = call.words.subspan(3 + keys),
+                                  .bytes_max = context.script_bytes_max,
+                                  .has_legacy_results = context.lua_legacy_results},
+                                 call.reply);
   end();
   if (!is_part)
     if (const std::int64_t end = runner_.end_block(); end != 0) session.last_write_offset = end;
@@ -388,7 +390,7 @@ Result<> Scripts::run_command(std::span<const Bytes> words, resp::Protocol proto
   if (shared_.policy.is_monitored)
     show_to_monitors(message_delivery_, session, spec, words, context.now, "lua");
   invalidations_.on_read(session, spec, keys_);
-  runner_.begin(session);
+  runner_.begin(session, spec);
   if (!running_->is_logged) context.effects.begin(false);
   const Invocation command{.found = found, .words = words, .keys = keys_};
   const unsigned database = session.database;

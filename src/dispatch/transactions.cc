@@ -108,7 +108,7 @@ void Transactions::run(Session& session, Transaction& transaction, resp::Output&
     if (shared_.policy.is_monitored)
       show_to_monitors(message_delivery_, session, *command.found.spec, command.words, context.now);
     invalidations_.on_read(session, *command.found.spec, command.keys);
-    runner_.begin(session);
+    runner_.begin(session, *command.found.spec);
     context.apart = queued.words.apart();
     (void)runner_.invoke(session, command, output);
     (void)runner_.log(database, command.words, {});

@@ -249,7 +249,7 @@ bool WaitingClients::try_again(Waiter& waiter, resp::Output& reply) {
   commands::Context& context = runner_.context();
   runner_.start_clock();
   const bool may_wait = std::exchange(context.may_wait, true);
-  runner_.begin(waiter.session);
+  runner_.begin(waiter.session, *waiter.found.spec);
   if (waiter.receipt)
     runner_.invoke_once(waiter.session, command, *waiter.receipt, reply);
   else

@@ -14,6 +14,11 @@ std::string key_of_namesake(const Function& function) { return "NAMESAKE " + fun
 
 }  // namespace
 
+bool Library::may_need_legacy_results() const {
+  constexpr Bytes kNames[] = {"cjson", "cmsgpack", "format", ".rep", ":rep", "math.log"};
+  return std::ranges::any_of(kNames, [this](Bytes each) { return text.contains(each); });
+}
+
 std::string Library::warning() const {
   return fmt::format("Library '{}' is disabled until FUNCTION LOAD REPLACE corrects it: {}", name,
                      failure);

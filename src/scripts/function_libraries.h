@@ -24,6 +24,8 @@ struct Library {
   std::string failure = {};  // why it is disabled
 
   bool is_disabled() const { return functions.empty(); }
+  // Returns false if the code names none of the functions that libraries/legacy.h concerns.
+  bool may_need_legacy_results() const;
   // Returns the message about a disabled library, for the log and for errors.
   std::string warning() const;
 };

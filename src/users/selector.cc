@@ -22,6 +22,26 @@ namespace {
 
 constexpr std::string_view kSyntaxError = "Syntax error";
 
+// Commands that can do what an older one does. A user that was written for an earlier release could
+// not forbid them, and would get them through a category.
+constexpr std::pair<Bytes, Bytes> kOlderEquivalents[] = {
+    {"cluster|flushslot", "flushall"},
+    {"trimslots", "flushall"},
+    {"clusterscan", "scan"},
+    {"commandlog|get", "slowlog|get"},
+    {"commandlog|len", "slowlog|len"},
+    {"commandlog|reset", "slowlog|reset"},
+    {"hotkeys|get", "monitor"},
+    {"cluster|migration", "cluster|migrateslots"},
+    {"delex", "del"},
+    {"digest", "get"},
+    {"increx", "incrby"},
+    {"msetex", "mset"},
+    {"xackdel", "xdel"},
+    {"xdelex", "xdel"},
+    {"xnack", "xclaim"},
+};
+
 std::unexpected<Error> fail_after_all(std::string_view flag, std::string_view list) {
   return fail(
       fmt::format("Adding a pattern after the * pattern (or the 'all{0}' flag) is not valid and "
@@ -57,6 +77,28 @@ std::string in_parentheses(Bytes word) {
 }  // namespace
 
 Result<> Selector::change(Bytes rule, const Grammar& grammar) {
+  TRY_DO(apply(rule, grammar));
+  bar_equivalents(grammar.registry);
+  return {};
+}
+
+void Selector::bar_equivalents(const Registry& registry) {
+  // A rule for a command also names its subcommands.
+  const auto has_rule = [this](char sign, Bytes name) {
+    return std::ranges::any_of(command_rules_, [&](Bytes rule) {
+      return rule[0] == sign &&
+             (rule.substr(1) == name || rule.substr(1) == name.substr(0, name.find('|')));
+    });
+  };
+  allowed_ = commands_;
+  for (const auto& [newer, older] : kOlderEquivalents) {
+    if (!has_rule('-', older) || has_rule('+', newer)) continue;
+    const auto barred = find_command(registry, newer), forbidden = find_command(registry, older);
+    if (barred && forbidden && !commands_[*forbidden]) allowed_.reset(*barred);
+  }
+}
+
+Result<> Selector::apply(Bytes rule, const Grammar& grammar) {
   if (change_whole(rule)) return {};
   if (rule.starts_with('~') || rule.starts_with('%')) return add_keys(rule);
   if (rule.starts_with('&')) return add_channels(rule.substr(1));
@@ -201,11 +243,13 @@ bool Selector::allows_first_argument(std::uint32_t id, std::span<const Bytes> wo
 Denial Selector::check(const commands::Found& command, std::span<const Bytes> words,
                        std::span<const commands::KeyPosition> keys, unsigned database) const {
   const CommandSpec& spec = *command.spec;
-  if (!has(spec.flags, Flag::no_auth) && !commands_[command.id] &&
+  if (!has(spec.flags, Flag::no_auth) && !allowed_[command.id] &&
       !allows_first_argument(command.id, words))
     return {.what = Denied::command};
   if (databases_)
     if (const Denial denial = check_databases(spec, words, database)) return denial;
+  if (has(spec.flags, Flag::empties_slots) && !allows_all_keys(KeyUse::writes))
+    return {.what = Denied::key};
   for (const commands::KeyPosition& key : keys)
     if (!allows_key(words[key.word], commands::use_of(key.flags)))
       return {.what = Denied::key, .word = key.word};
@@ -224,8 +268,7 @@ Denial Selector::check_databases(const CommandSpec& spec, std::span<const Bytes>
     if (const auto number = word < words.size() ? parse_int(words[word]) : std::nullopt;
         number && !databases_->contains(*number))
       return {.what = Denied::database, .word = word};
-  const bool uses_all =
-      spec.name == "flushall" || spec.name == "trimslots" || spec.name == "cluster|flushslot";
+  const bool uses_all = spec.name == "flushall" || has(spec.flags, Flag::empties_slots);
   const bool uses_selected =
       spec.name != "swapdb" && !has(spec.flags, Flag::pubsub) &&
       (has(spec.flags, Flag::write | Flag::readonly) || commands::key_spec_count(spec) > 0 ||
@@ -250,9 +293,9 @@ bool Selector::allows_channel(Bytes channel, bool is_pattern) const {
          });
 }
 
-bool Selector::may_read_all_keys() const {
-  return all_keys_ || std::ranges::any_of(keys_, [](const KeyPattern& key) {
-           return key.pattern.is_all() && key.use != KeyUse::writes;
+bool Selector::allows_all_keys(KeyUse use) const {
+  return all_keys_ || std::ranges::any_of(keys_, [use](const KeyPattern& key) {
+           return key.pattern.is_all() && (key.use | use) == key.use;
          });
 }
 

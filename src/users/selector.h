@@ -4,7 +4,8 @@
 // Vocabulary   A *rule* is a word that changes permissions: "+get", "-@admin", "%R~cache:*".
 // Invariants   describe() returns rules that recreate this selector. Rules for commands keep their
 //              order, since "+@read -get" and "-get +@read" differ. A rule that a later one makes
-//              redundant is dropped.
+//              redundant is dropped. A command that the rules forbid by name cannot be reached
+//              through a newer equivalent, unless they name that too.
 // Threads      None; a value.
 #pragma once
 
@@ -33,8 +34,7 @@ struct Grammar {
 enum class Denied : std::uint8_t { nothing, database, command, key, channel };
 struct Denial {
   Denied what = Denied::nothing;
-  // The index of the denied key, channel or database in the command, or 0 for the selected
-  // database.
+  // The index of the denied key, channel or database in the command, or 0 if no argument names it.
   std::size_t word = 0;
 
   explicit operator bool() const { return what != Denied::nothing; }
@@ -55,16 +55,16 @@ class Selector {
   // A fast check for a command that has one key and nothing else to check. It may return false for
   // a command that check() allows.
   bool allows(const commands::Found& command, Bytes key) const {
-    return commands_[command.id] && command.key_use != commands::KeyUse::no_key && !databases_ &&
+    return allowed_[command.id] && command.key_use != commands::KeyUse::no_key && !databases_ &&
            allows_key(key, command.key_use);
   }
   // A pattern of PSUBSCRIBE must be identical to one of the allowed patterns.
   bool allows_channel(Bytes channel, bool is_pattern) const;
-  bool may_read_all_keys() const;
+  bool may_read_all_keys() const { return allows_all_keys(commands::KeyUse::reads); }
   bool may_read(Bytes key) const { return allows_key(key, commands::KeyUse::reads); }
   bool has_all_channels() const { return all_channels_; }
   std::span<const Pattern> channels() const { return channels_; }
-  bool is_unlimited() const { return all_keys_ && all_channels_ && !databases_ && commands_.all(); }
+  bool is_unlimited() const { return all_keys_ && all_channels_ && !databases_ && allowed_.all(); }
   bool has_all_databases() const { return !databases_; }
   bool has_database(unsigned number) const { return !databases_ || databases_->contains(number); }
 
@@ -94,11 +94,14 @@ class Selector {
       if ((allowed.use | use) == allowed.use && allowed.pattern.matches(key, head)) return true;
     return false;
   }
+  bool allows_all_keys(commands::KeyUse use) const;
   bool allows_first_argument(std::uint32_t id, std::span<const Bytes> words) const;
   Denial check_channels(const commands::CommandSpec& spec, std::span<const Bytes> words) const;
   Denial check_databases(const commands::CommandSpec& spec, std::span<const Bytes> words,
                          unsigned database) const;
 
+  Result<> apply(Bytes rule, const Grammar& grammar);
+  void bar_equivalents(const commands::Registry& registry);
   bool change_whole(Bytes rule);
   Result<> add_keys(Bytes rule);
   Result<> set_databases(Bytes list);
@@ -112,7 +115,8 @@ class Selector {
 
   bool all_keys_ = false;
   bool all_channels_;
-  CommandSet commands_;
+  CommandSet commands_;  // as the rules say
+  CommandSet allowed_;   // without the equivalents of forbidden commands
   std::vector<KeyPattern> keys_;
   std::vector<Pattern> channels_;
   std::optional<std::set<std::int64_t>> databases_;  // nullopt allows all

@@ -35,6 +35,9 @@ std::string describe(const Denial& denial, const User& user, const commands::Com
     return names_word ? fmt::format("User {} has no permissions to access database {}", user.name,
                                     words[denial.word])
                       : "No permissions to access database";
+  if (denial.what == Denied::key && denial.word == 0)
+    return fmt::format("User {} has no permissions to access all keys, as '{}' does", user.name,
+                       spec.name);
   const std::string_view kind = denial.what == Denied::key ? "key" : "channel";
   if (!names_word) return fmt::format("No permissions to access a {}", kind);
   return fmt::format("User {} has no permissions to access the '{}' {}", user.name,

@@ -125,8 +125,12 @@ def test_all_databases_move(nodes: Nodes):
         assert client.call("COPY", "{x}", "{x}copy", "DB", 0) == 1
         assert client.call("CLUSTER", "COUNTKEYSINSLOT", first) == 1
         assert "out of range" in source.error_of("SELECT", 3)
-        refusal = source.error_of("CLUSTER", "SETSLOT", first, "MIGRATING", my_id(target))
+        source.call("CLUSTER", "SETSLOT", first, "MIGRATING", my_id(target))
+        refusal = source.error_of("CLUSTER", "GETKEYSINSLOT", first, 10)
         assert "keys in databases other than 0" in refusal, "redis-cli would lose them"
+        as_valkey_cli = [("CONFIG", "GET", "cluster-databases"), ("CLUSTER", "GETKEYSINSLOT", first, 10)]
+        assert sorted(source.client().pipeline(as_valkey_cli)[1]) == [b"{x}", b"{x}copy"]
+        source.call("CLUSTER", "SETSLOT", first, "STABLE")
         source.call("CONFIG", "SET", "rdb-key-save-delay", HELD_US)
         move(source, target, first, first)
         wait_until(lambda: moves(source)[0]["state"] == "snapshotting", "it copies")

@@ -102,7 +102,7 @@ def parts_from_redis(command: Command, words: list[bytes]) -> bool:
         return {b"ACKED", b"MINID", b"~"} <= upper
     if name == "sort":  # it refuses more weights, and then stores nothing
         return b"STORE" in upper and b"ALPHA" not in upper
-    return b"ENTRIESREAD" in upper  # it lowers that to the number of entries ever added
+    return False
 
 
 def parts_from_valkey(command: Command, words: list[bytes]) -> bool:

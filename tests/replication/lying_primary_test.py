@@ -215,3 +215,22 @@ def test_a_stream_that_carries_more_than_replicates_is_not_obeyed(nodes: Nodes):
         assert node.info("replication")["master_link_status"] == "up"
         assert node.log().count("== CRITICAL ==") == 7
         assert not (node.folder / "dump.rdb").exists()
+
+
+def test_a_replica_waits_long_after_a_command_that_it_lacks(nodes: Nodes):
+    rdb = an_rdb(nodes)
+
+    def script(talk: Talk, _: int) -> None:
+        talk.until_psync()
+        talk.send(f"+FULLRESYNC {ID} 100\r\n$".encode() + b"%d\r\n" % len(rdb) + rdb)
+        talk.send(b"*2\r\n$7\r\nNEW.SET\r\n$1\r\nk\r\n")
+        talk.wait_closed()
+    node = make(nodes)
+    with FakePrimary(script, 3) as primary:
+        node.call("REPLICAOF", "127.0.0.1", primary.port)
+        wait_until(lambda: "waits 15 seconds before it asks for another copy" in node.log(), "it says so")
+        fields = node.info("replication")
+        assert "NEW.SET" in fields["replica_failed_write"].upper()
+        assert fields["master_total_sync_attempts"] == "2"
+        node.call("REPLICAOF", "127.0.0.1", primary.port)
+        wait_until(lambda: primary.served == 3, "REPLICAOF ends the wait")

@@ -362,7 +362,7 @@ def test_a_replica_names_its_primary_to_clients_that_follow_redirections(nodes: 
     replica.follow(primary)
     replica.wait_link_up()
     client = replica.client()
-    assert "cluster support disabled" in str(client.pipeline([("READONLY",)])[0])
+    assert client.pipeline([("READONLY",), ("READWRITE",)]) == ["OK", "OK"]
     client.call("CLIENT", "CAPA", "REDIRECT", "what-comes-later")
     where = f"REDIRECT 127.0.0.1:{primary.port}"
     assert [str(reply) for reply in client.pipeline([("GET", "a"), ("SET", "a", 1)])] == [where] * 2

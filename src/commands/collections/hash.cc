@@ -53,7 +53,7 @@ constexpr CommandSpec sets_expiry(std::string_view name, std::string_view summar
           .since = "7.4.0",
           .group = Group::hash,
           .arity = at_least(6),
-          .flags = Flag::write | Flag::fast,
+          .flags = Flag::write | Flag::fast | Flag::probes,
           .keys = {key_at(1, kUpdates)},
           .syntax = syntax,
           .run = run};
@@ -113,7 +113,7 @@ constexpr CommandSpec kTable[] = {
      .since = "8.0.0",
      .group = Group::hash,
      .arity = at_least(5),
-     .flags = Flag::write | Flag::fast,
+     .flags = Flag::write | Flag::fast | Flag::probes,
      .keys = {key_at(1, KeyFlag::rw | KeyFlag::access | KeyFlag::update)},
      .syntax = "key [expiration: EX seconds | PX milliseconds | EXAT unix-time-seconds | "
                "PXAT unix-time-milliseconds | PERSIST] <fields: FIELDS numfields:integer "
@@ -183,7 +183,7 @@ constexpr CommandSpec kTable[] = {
      .since = "7.4.0",
      .group = Group::hash,
      .arity = at_least(5),
-     .flags = Flag::write | Flag::fast,
+     .flags = Flag::write | Flag::fast | Flag::probes,
      .keys = {key_at(1, kUpdates)},
      .syntax = "key <fields: FIELDS numfields:integer <field ...>>",
      .run = hpersist},

@@ -23,38 +23,38 @@ static void erase_if_all_expired(Database& db, const Key& key) {
     db.context().effects.before({resp::kDeletionOfEmptied, key.text});
 }
 
-void drop_field(Call& call, Bytes field) {
-  Context& context = call.db.context();
-  if (context.expiry != ExpiryMode::remove || context.keeps_expired) return;
-  const Key& key = call.key();
-  HashEdit(call.db, key, call.db.writable(call.db.place(key)))->erase(field);
-  ++context.counters.expired_fields;
-  context.effects.before({resp::by_server("HDEL"), key.text, field});
-  call.db.notify(key, EventKind::hash, "hexpired");
-  call.db.notify_fields(key, "hexpired", {&field, 1});
-  erase_if_all_expired(call.db, key);
-}
-
 std::optional<HashField> live_field(Call& call, const Entry* entry, Bytes field, HashRoom& room) {
   if (entry == nullptr) return std::nullopt;
   auto found = HashView(entry->body()).find(field, room);
   if (found && is_over(*found, call.db.context())) [[unlikely]] {
-    drop_field(call, field);
+    drop_over_fields(call, *entry, {&field, 1});
     return std::nullopt;
   }
   return found;
 }
 
-bool drop_hidden_fields(Call& call, const Entry& entry, std::span<const Bytes> words,
-                        std::size_t step) {
-  const Context& context = call.db.context();
-  if (context.site == nullptr || !is_over(HashView(entry.body()).soonest_expiry(), context))
-    return false;
-  const std::uint64_t before = context.counters.expired_fields;
-  HashRoom room;
-  for (std::size_t i = 0; i < words.size(); i += step)
-    (void)live_field(call, call.db.peek(call.key()), words[i], room);
-  return context.counters.expired_fields != before;
+bool drop_over_fields(Call& call, const Entry& entry, std::span<const Bytes> words,
+                      std::size_t step) {
+  Context& context = call.db.context();
+  if (!context.removes_expired()) return false;
+  std::vector<Bytes> over;
+  for (std::size_t i = 0; i < words.size(); i += step) {
+    HashRoom room;
+    const auto found = HashView(entry.body()).find(words[i], room);
+    if (found && is_over(*found, context)) over.push_back(words[i]);
+  }
+  if (over.empty()) return false;
+  const Key& key = call.key();
+  {
+    HashEdit hash(call.db, key, call.db.writable(call.db.place(key)));
+    std::erase_if(over, [&](Bytes field) { return !hash->erase(field); });  // named twice
+  }
+  for (const Bytes field : over) context.effects.before({resp::by_server("HDEL"), key.text, field});
+  context.counters.expired_fields += over.size();
+  call.db.notify(key, EventKind::hash, "hexpired");
+  call.db.notify_fields(key, "hexpired", over);
+  erase_if_all_expired(call.db, key);
+  return true;
 }
 
 std::size_t expire_fields(Database& db, const Key& key, std::size_t count) {

@@ -2,8 +2,8 @@
 // right, and expired fields.
 //
 // Vocabulary   A field is *over* when its expiry has passed and commands may act on it (a replica
-//              applying its primary's stream may not). Reading such a field erases it where
-//              expiring is ours to do, with an HDEL in the log.
+//              applying its primary's stream may not). A command that names such a field
+//              erases it first if its ExpiryMode says so, with an HDEL in the log.
 // Threads      See Call.
 #pragma once
 
@@ -55,21 +55,22 @@ inline Result<const store::Entry*> find_hash(Call& call) {
   return call.db.find(call.key(), values::Type::hash);
 }
 
-// Erases a field that is over, if expiring is ours to do; and the hash, when it was the last one.
-void drop_field(Call& call, Bytes field);
-
 // The field at call.key(), unless it is over: then it is dropped, and null.
 std::optional<HashField> live_field(Call& call, const store::Entry* entry, Bytes field,
                                     HashRoom& room);
 
-// An active site keeps fields that are over for a long time, so a write must not take them for live
-// ones. There, this drops those among every `step`th word. It returns true if the key must be
-// looked up again.
-bool drop_hidden_fields(Call& call, const store::Entry& entry, std::span<const Bytes> words,
-                        std::size_t step);
+// Every `step`th word names a field of the hash at call.key(). If the command removes expired data,
+// this erases those of the fields that are over, with one event, and the hash if none is left. It
+// returns true if the key must be looked up again.
+bool drop_over_fields(Call& call, const store::Entry& entry, std::span<const Bytes> words,
+                      std::size_t step = 1);
+// Returns false if no field of the hash is over. For most hashes, that needs no call.
+inline bool has_over_fields(const Call& call, const store::Entry& entry) {
+  return is_over(HashView(entry.body()).soonest_expiry(), call.db.context());
+}
 
 // Erases at most `count` fields of a hash that are over, and the hash when none is left; logs it.
-// How many. Requires: ExpiryMode::remove.
+// How many. Requires: Context::removes_expired().
 std::size_t expire_fields(commands::Database& db, const store::Key& key, std::size_t count);
 
 // Erases a hash that has become empty: true. After a change that changed() told of.

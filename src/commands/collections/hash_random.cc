@@ -124,16 +124,11 @@ constexpr std::size_t kExpiredAtOnce = 128;
 Result<const Entry*> find_without_expired(Call& call) {
   TRY(const Entry* entry, find_hash(call));
   const Context& context = call.db.context();
-  if (entry == nullptr || context.expiry != ExpiryMode::remove || context.keeps_expired)
-    return entry;
+  if (entry == nullptr || !context.removes_expired()) return entry;
   const UnixMs soonest = values::soonest_field_expiry(entry->type(), entry->body());
   if (soonest == kNoExpiry || soonest >= call.now()) return entry;
   expire_fields(call.db, call.key(), kExpiredAtOnce);
   return call.db.peek(call.key());
-}
-
-bool shows_expired(const Call& call, const HashView& hash) {
-  return is_over(hash.soonest_expiry(), call.db.context());
 }
 
 }  // namespace
@@ -151,7 +146,7 @@ Result<> hrandfield(Call& call) {
   }
   const HashView hash(entry->body());
   if (single) {
-    if (shows_expired(call, hash)) {
+    if (has_over_fields(call, *entry)) {
       // Most fields are live, mostly: a few draws find one.
       constexpr int kDraws = 100;
       HashRoom room;
@@ -170,8 +165,8 @@ Result<> hrandfield(Call& call) {
     call.reply.bulk(hash.random_field(call.rng(), room).member);
     return {};
   }
-  return shows_expired(call, hash) ? reply_live_sample(call, sampling, hash)
-                                   : reply_sample(call, sampling, hash);
+  return has_over_fields(call, *entry) ? reply_live_sample(call, sampling, hash)
+                                       : reply_sample(call, sampling, hash);
 }
 
 }  // namespace banyan::collections

@@ -61,17 +61,17 @@ Result<> hget(Call& call) {
 Result<> hmget(Call& call) {
   TRY(const Entry* entry, find_hash(call));
   call.reply.array(call.size() - 2);
+  bool met_over = false;
   for (std::size_t i = 2; i < call.size(); ++i) {
     HashRoom room;
     const auto field =
         entry == nullptr ? std::nullopt : HashView(entry->body()).find(call.arg(i), room);
     const bool over = field && is_over(*field, call.db.context());
     field && !over ? call.reply.bulk(field->value) : call.reply.null();
-    if (over) [[unlikely]] {
-      drop_field(call, call.arg(i));
-      entry = call.db.peek(call.key());  // it may have been the last one
-    }
+    met_over |= over;
   }
+  if (met_over) [[unlikely]]
+    drop_over_fields(call, *entry, call.words.subspan(2));
   return {};
 }
 
@@ -87,8 +87,7 @@ Result<> hlen(Call& call) {
   std::uint64_t size = entry == nullptr ? 0 : HashView(entry->body()).size();
   // An active site may keep expired fields for a long time.
   const Context& context = call.db.context();
-  if (context.keeps_expired && size > 0 &&
-      is_over(HashView(entry->body()).soonest_expiry(), context))
+  if (context.site != nullptr && size > 0 && has_over_fields(call, *entry))
     HashView(entry->body()).for_each([&](const HashField& f) { size -= is_over(f, context); });
   call.reply.integer(static_cast<std::int64_t>(size));
   return {};

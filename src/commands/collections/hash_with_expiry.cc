@@ -63,11 +63,7 @@ Read reply_values(Call& call, const Entry* entry, std::span<const Bytes> fields,
 }
 
 void drop_over(Call& call, const Read& read) {
-  for (const Bytes field : read.over) {
-    const Entry* entry = call.db.peek(call.key());
-    HashRoom room;
-    if (entry != nullptr) (void)live_field(call, entry, field, room);
-  }
+  if (!read.over.empty()) drop_over_fields(call, *call.db.peek(call.key()), read.over);
 }
 
 // Erases those of the fields that are (still) there, and logs that; how many.
@@ -209,7 +205,6 @@ Result<> set_pairs(Call& call, const SetexOptions& options) {
   if (options.lifetime.kind == Lifetime::Kind::at)
     expiry = std::max<UnixMs>(options.lifetime.at, 1);
   TRY(Entry * entry, call.db.open(call.key(), values::Type::hash));
-  if (drop_hidden_fields(call, *entry, options.pairs, 2)) return set_pairs(call, options);
   {
     HashEdit hash(call.db, call.key(), entry);
     hash->prepare(options.pairs, limits);
@@ -250,7 +245,9 @@ Result<> get_with_lifetime(Call& call) {
 
 Result<> set_with_lifetime(Call& call) {
   TRY(const SetexOptions options, parse_setex(call));
-  TRY_DO(call.db.place(call.key(), values::Type::hash));
+  TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
+  if (place && has_over_fields(call, *place.entry()))
+    drop_over_fields(call, *place.entry(), options.pairs, 2);
   if (!condition_holds(call, options)) {
     call.reply.integer(0);
     return {};

@@ -19,7 +19,8 @@ Result<std::size_t> set_pairs(Call& call) {
     return fail("wrong number of arguments for '" + std::string(call.spec.name) + "' command");
   const values::EncodingLimits& limits = call.db.context().limits;
   TRY(Entry * entry, call.db.open(call.key(), values::Type::hash));
-  if (drop_hidden_fields(call, *entry, call.words.subspan(2), 2)) return set_pairs(call);
+  if (has_over_fields(call, *entry) && drop_over_fields(call, *entry, call.words.subspan(2), 2))
+    return set_pairs(call);
   std::size_t created = 0;
   {
     HashEdit hash(call.db, call.key(), entry);
@@ -82,7 +83,8 @@ Result<> hsetnx(Call& call) {
 
 Result<> hdel(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
-  if (place && drop_hidden_fields(call, *place.entry(), call.words.subspan(2), 1))
+  if (place && has_over_fields(call, *place.entry()) &&
+      drop_over_fields(call, *place.entry(), call.words.subspan(2)))
     return hdel(call);
   std::uint64_t deleted = 0;
   std::vector<Bytes> told;

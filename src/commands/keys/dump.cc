@@ -109,6 +109,7 @@ Result<> restore(Call& call) {
                                   .now = call.now(),
                                   .verify_checksum = call.db.context().verifies_dumps,
                                   .keep_expired = call.db.context().expiry == ExpiryMode::ignore};
+  if (!call.is_replayed()) TRY_DO(persist::check_dump_version(call.arg(3)));
   TRY(Entry * entry, restore_value(key.text, call.arg(3), load));
 
   const Entry* const old = options.replace ? call.db.peek(key) : nullptr;

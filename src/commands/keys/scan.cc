@@ -89,8 +89,7 @@ Result<> scan(Call& call) {
     }
   };
   const std::uint64_t next = context.keyspace.scan(call.db.number(), cursor, options.count, visit);
-  if (context.effect_log != nullptr && context.expiry == ExpiryMode::remove &&
-      !context.keeps_expired)
+  if (context.effect_log != nullptr && context.expiry == ExpiryMode::remove)
     context.effect_log->drop_expired(call.db.number(), expired);
   call.reply.array(2);
   call.reply.bulk(std::to_string(next));

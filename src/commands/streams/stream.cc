@@ -14,7 +14,7 @@ constexpr KeyFlag kUpdates = KeyFlag::rw | KeyFlag::update;
 constexpr KeyFlag kInserts = KeyFlag::rw | KeyFlag::insert;
 constexpr KeyFlag kErases = KeyFlag::rw | KeyFlag::erase;
 constexpr Flag kReadNow = Flag::readonly | Flag::blocking;
-constexpr Flag kTakeNow = Flag::write | Flag::blocking;
+constexpr Flag kTakeNow = Flag::write | Flag::blocking | Flag::probes;
 
 // Half of the words behind STREAMS.
 constexpr KeySpec streams_from(std::int16_t index) {

@@ -55,6 +55,19 @@ Result<StreamGroup*> open_group(Call& call) {
   return group;
 }
 
+// A group cannot have read more entries than the stream has ever had. The log gets the lower
+// number, because another active site may have counted other entries.
+std::int64_t limit_entries_read(Call& call, const StreamValue& stream, std::int64_t given) {
+  if (given < 0 || std::cmp_less_equal(given, stream.entries_added()) || call.session.imports_slots)
+    return given;
+  const std::string most = std::to_string(stream.entries_added());
+  std::vector<Bytes> words(call.words.begin(), call.words.end());
+  for (std::size_t i = 6; i < words.size(); ++i)
+    if (call.is(i - 1, "ENTRIESREAD")) words[i] = most;
+  call.effects().instead(words);
+  return static_cast<std::int64_t>(stream.entries_added());
+}
+
 void changed(Call& call, Bytes event) { call.db.changed(call.key(), EventKind::stream, event); }
 
 }  // namespace
@@ -71,8 +84,11 @@ Result<> xgroup_create(Call& call) {
     id = Stream::of(place.entry()->body()).last_id();
   }
   TRY(store::Entry * entry, call.db.open(call.key(), Type::stream));
-  if (!Stream::of(entry->body()).create_group(call.arg(3), id, options.entries_read))
+  StreamValue& stream = Stream::of(entry->body());
+  if (!stream.create_group(call.arg(3), id, StreamGroup::kReadUnknown))
     return fail(Errc::custom, "BUSYGROUP Consumer Group name already exists");
+  stream.find_group(call.arg(3))->entries_read =
+      limit_entries_read(call, stream, options.entries_read);
   changed(call, "xgroup-create");
   call.reply.ok();
   return {};
@@ -91,7 +107,7 @@ Result<> xgroup_setid(Call& call) {
     TRY(id, stream_id_or_edge_arg(call, 4));
   }
   group->last_id = id;
-  group->entries_read = options.entries_read;
+  group->entries_read = limit_entries_read(call, stream, options.entries_read);
   changed(call, "xgroup-setid");
   call.reply.ok();
   return {};

@@ -65,10 +65,16 @@ void reply_producers(Call& call, const values::StreamProducers& producers) {
   integer(call, "iids-duplicates", producers.duplicates);
 }
 
-// Begins a map with `more` further fields. Clients of Redis 7 refuse fields that they do not know,
-// so those of Redis 8 are there only for a stream that uses their feature.
+// Some older clients refuse fields that they do not know. With an `rdb-format` that excludes the
+// features of Redis 8, their fields are therefore there only for a stream that still uses them.
+bool shows_all_fields(const Call& call) {
+  return call.db.context().rdb_format == config::RdbFormat::automatic;
+}
+
+// Begins a map with `more` further fields.
 void reply_head(Call& call, const StreamValue& stream, std::size_t more) {
-  call.reply.map((stream.producers() != nullptr ? 13 : 7) + more);
+  const bool shows_producers = stream.producers() != nullptr || shows_all_fields(call);
+  call.reply.map((shows_producers ? 13 : 7) + more);
   const std::size_t blocks = stream.blocks().size();
   integer(call, "length", stream.size());
   integer(call, "radix-tree-keys", blocks);
@@ -77,7 +83,13 @@ void reply_head(Call& call, const StreamValue& stream, std::size_t more) {
   id(call, "max-deleted-entry-id", stream.max_deleted_id());
   integer(call, "entries-added", stream.entries_added());
   id(call, "recorded-first-entry-id", stream.first_id());
-  if (stream.producers() != nullptr) reply_producers(call, *stream.producers());
+  if (stream.producers() != nullptr) {
+    reply_producers(call, *stream.producers());
+  } else if (shows_producers) {
+    const values::EncodingLimits& limits = call.db.context().limits;
+    reply_producers(call,
+                    values::StreamProducers({limits.stream_idmp_seconds, limits.stream_idmp_size}));
+  }
 }
 
 void reply_edge(Call& call, Bytes name, const StreamValue& stream, bool last) {
@@ -117,13 +129,14 @@ void reply_full_consumer(Call& call, const StreamGroup& group, const StreamConsu
 
 void reply_full_group(Call& call, const StreamValue& stream, Bytes name, const StreamGroup& group,
                       std::uint64_t count_max) {
-  call.reply.map(stream.has_released() ? 8 : 7);
+  const bool shows_released = stream.has_released() || shows_all_fields(call);
+  call.reply.map(shows_released ? 8 : 7);
   text(call, "name", name);
   id(call, "last-delivered-id", group.last_id);
   integer_or_null(call, "entries-read", entries_read(group));
   integer_or_null(call, "lag", stream.lag(group));
   integer(call, "pel-count", group.pending().size());
-  if (stream.has_released()) integer(call, "nacked-count", group.released_count());
+  if (shows_released) integer(call, "nacked-count", group.released_count());
   reply_list(call, "pending", group.pending(), count_max, [&](const values::StreamPending& each) {
     call.reply.array(4);
     reply_id(call, each.id);

@@ -103,7 +103,7 @@ constexpr CommandSpec kTable[] = {
      .since = "6.2.0",
      .group = Group::string,
      .arity = at_least(2),
-     .flags = Flag::write | Flag::fast,
+     .flags = Flag::write | Flag::fast | Flag::probes,
      .keys = {key_at(1, kReadsAndUpdates)},
      .syntax = "key [expiration: EX seconds | PX milliseconds | EXAT unix-time-seconds | "
                "PXAT unix-time-milliseconds | PERSIST]",

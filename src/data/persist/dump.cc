@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
+#include "data/persist/hash_templates.h"
 #include "data/persist/rdb_shape.h"
 
 namespace banyan::persist {
@@ -20,7 +21,15 @@ void append_raw(std::string& out, T value) {
   out.append(bytes.data(), bytes.size());
 }
 
+std::unexpected<Error> wrong_footer() { return fail("DUMP payload version or checksum are wrong"); }
+
 }  // namespace
+
+Result<> check_dump_version(Bytes dump) {
+  if (dump.size() < kVersionBytes + kChecksumBytes || !is_known_rdb_version(dump_version(dump)))
+    return wrong_footer();
+  return {};
+}
 
 void begin_dump(std::string& out, RdbType type) {
   CHECK(out.empty());
@@ -39,15 +48,14 @@ int dump_version(Bytes dump) {
 }
 
 Result<Bytes> dump_content(Bytes dump, bool verify_checksum) {
-  const Error wrong_footer(Errc::err, "DUMP payload version or checksum are wrong");
-  if (dump.size() < kVersionBytes + kChecksumBytes) return std::unexpected(wrong_footer);
+  if (dump.size() < kVersionBytes + kChecksumBytes) return wrong_footer();
   const std::size_t summed = dump.size() - kChecksumBytes;
-  if (!is_known_rdb_version(dump_version(dump))) return std::unexpected(wrong_footer);
+  const int version = dump_version(dump);
   // Redis 8 leaves the checksum out of the payloads with which it moves a slot.
   const auto checksum = load<std::uint64_t>(dump.data() + summed);
-  const bool has_none = checksum == 0 && dump_version(dump) >= 12 && dump_version(dump) <= 14;
+  const bool has_none = checksum == 0 && version >= 12 && version < kRdbVersionOfValkey;
   if (verify_checksum && !has_none && checksum != crc64(0, dump.substr(0, summed)))
-    return std::unexpected(wrong_footer);
+    return wrong_footer();
   return dump.substr(0, summed - kVersionBytes);
 }
 
@@ -55,7 +63,15 @@ Result<DumpedValue> parse_dump(Bytes dump, bool verify_checksum) {
   TRY(const Bytes value, dump_content(dump, verify_checksum));
   if (value.empty()) return std::unexpected(bad_data_format());
   const int version = dump_version(dump);
-  const RdbType type = type_of_byte(static_cast<std::uint8_t>(value[0]), version);
+  const auto first = static_cast<std::uint8_t>(value[0]);
+  if (is_template_hash(first, version)) {
+    RdbReader reader(value.substr(1));
+    Result<std::string> hash = HashTemplates().expand(reader, first);
+    if (!hash || !reader.at_end()) return std::unexpected(bad_data_format());
+    const auto expanded = std::make_shared<const std::string>(*std::move(hash));
+    return DumpedValue{RdbType::hash, version, *expanded, expanded};
+  }
+  const RdbType type = type_of_byte(first, version);
   const auto shape = payload_shape(type);
   if (!shape) return std::unexpected(bad_data_format());
   ShapeScanner scanner;

@@ -10,10 +10,15 @@ namespace banyan::persist {
 
 std::optional<std::string> foreign_type(RdbType type, Bytes payload) {
   if (type == RdbType::array) return "array";
+  if (type == RdbType::valkey_path_hash) return "pathhash";
   if (type != RdbType::module_2) return std::nullopt;
   const Result<std::uint64_t> id = RdbReader(payload).length();
   if (!id || is_filter_module(*id)) return std::nullopt;
   return module_name(*id);
+}
+
+bool is_about_foreign_data(const Error& error) {
+  return error.text().contains("Banyan cannot load");
 }
 
 bool ForeignKeys::note(std::uint64_t database, const RdbKey& key) {
@@ -24,8 +29,8 @@ bool ForeignKeys::note(std::uint64_t database, const RdbKey& key) {
   for (char& letter : name)
     if (letter < ' ' || letter > '~') letter = '?';
   const bool is_module = key.type == RdbType::module_2;
-  std::string& keys = keys_by_type_[is_module ? fmt::format("unsupported module type '{}'", *type)
-                                              : "unsupported type 'array'"];
+  std::string& keys =
+      keys_by_type_[fmt::format("unsupported {}type '{}'", is_module ? "module " : "", *type)];
   keys += fmt::format("{}'{}' in DB {}", keys.empty() ? "" : ", ", name, database);
   return true;
 }

@@ -2,7 +2,7 @@
 //
 // Vocabulary   A file is "REDIS" and a version of four digits, or "VALKEY" and one of three, then
 //              *items*, then an end item with a checksum. An item starts with one byte: an opcode
-//              (243 and up), or the type of a value, which is followed by the key and the value's
+//              (242 and up), or the type of a value, which is followed by the key and the value's
 //              *payload*. A *length* is 1, 2, 5 or 9 bytes; a *string* is a length and its bytes,
 //              or one of the special encodings (small integers, LZF).
 //              After version 11 the formats of Redis and Valkey differ: the same number may name
@@ -10,6 +10,7 @@
 // Threads      None; constants and pure functions.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -23,21 +24,25 @@ constexpr bool begins_as_rdb(std::string_view bytes) {
   return bytes.starts_with(kRdbMagic) || bytes.starts_with(kValkeyMagic);
 }
 inline constexpr int kRdbVersionMin = 1;
-inline constexpr int kRdbVersionMax = 14;              // of Redis, that we read
-inline constexpr int kRdbVersionWritten = 10;          // what a Redis 7.0 can still read
-inline constexpr int kRdbVersionWrittenMin = 9;        // what a Redis 5 can: all opcodes we write
+inline constexpr int kRdbVersionMax = 15;        // Redis 8.10: the newest whose records we know
+inline constexpr int kRdbVersionWritten = 10;    // what a Redis 7.0 can still read
+inline constexpr int kRdbVersionWrittenMin = 9;  // what a Redis 5 can: all opcodes we write
 inline constexpr int kRdbVersionWithFieldExpiry = 12;  // Redis 7.4: hashes whose fields expire
 inline constexpr int kRdbVersionWithProducers = 13;    // Redis 8.6: XADD IDMP
 inline constexpr int kRdbVersionWithReleased = 14;     // Redis 8.8: XNACK
 inline constexpr int kRdbVersionWithChecksum = 5;
-inline constexpr int kRdbVersionOfValkey = 80;  // Valkey 9: hashes whose fields expire
+inline constexpr int kRdbVersionOfValkey = 80;     // Valkey 9: hashes whose fields expire
+inline constexpr int kRdbVersionOfValkeyMax = 81;  // Valkey 9.2
 
-constexpr bool is_known_rdb_version(int version) {
-  return version <= kRdbVersionMax || version == kRdbVersionOfValkey;
+// Returns `version`, or the newest of its family whose records we know.
+constexpr int known_rdb_version(int version) {
+  return std::min(version, version < kRdbVersionOfValkey ? kRdbVersionMax : kRdbVersionOfValkeyMax);
 }
+constexpr bool is_known_rdb_version(int version) { return known_rdb_version(version) == version; }
 
 enum class RdbOpcode : std::uint8_t {
-  slot_import = 243,  // in Valkey; in Redis, data of modules about the next key
+  hash_template = 242,  // in Redis; in Valkey, a command amid a full synchronisation
+  slot_import = 243,    // in Valkey; in Redis, data of modules about the next key
   slot_info = 244,
   function2 = 245,
   function_pre_ga = 246,
@@ -82,18 +87,23 @@ enum class RdbType : std::uint8_t {
   stream_with_released = 27,
   array = 28,
   valkey_hash_with_expiry = 29,  // 22 in Valkey's files: see type_byte()
-  unknown = 30,
+  valkey_path_hash = 30,         // 23 there
+  unknown = 31,
 };
 
-// The byte that stands for a type in a file or payload, and back.
+// The byte that stands for a type in a file or payload, and back. The hashes of hash_templates.h
+// have no RdbType of their own.
 constexpr std::uint8_t type_byte(RdbType type) {
-  return static_cast<std::uint8_t>(
-      type == RdbType::valkey_hash_with_expiry ? RdbType::hash_metadata_pre_ga : type);
+  if (type == RdbType::valkey_hash_with_expiry) type = RdbType::hash_metadata_pre_ga;
+  if (type == RdbType::valkey_path_hash) type = RdbType::hash_listpack_ex_pre_ga;
+  return static_cast<std::uint8_t>(type);
 }
 constexpr RdbType type_of_byte(std::uint8_t byte, int version) {
   const RdbType type{byte};
   if (version < kRdbVersionOfValkey) return type <= RdbType::array ? type : RdbType::unknown;
   if (type == RdbType::hash_metadata_pre_ga) return RdbType::valkey_hash_with_expiry;
+  if (type == RdbType::hash_listpack_ex_pre_ga && version > kRdbVersionOfValkey)
+    return RdbType::valkey_path_hash;
   return type <= RdbType::stream_listpacks_3 ? type : RdbType::unknown;
 }
 

@@ -115,7 +115,10 @@ Result<> RdbLoader::located(Result<> answer) const {
 Result<> RdbLoader::deliver(const RdbItem& item) {
   return std::visit(
       Overloaded{
-          [&](const RdbHeader&) -> Result<> { return {}; },
+          [&](const RdbHeader& header) -> Result<> {
+            sink_.on_version(header.version);
+            return {};
+          },
           [&](const RdbAux& aux) { return sink_.on_aux(aux.key, aux.value); },
           [&](const RdbSelectDb& select) { return located(sink_.on_select(select.db)); },
           [&](const RdbResizeDb& r) { return sink_.on_resize(r.keys, r.keys_with_expiry); },

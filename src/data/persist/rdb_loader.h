@@ -24,6 +24,7 @@ namespace banyan::persist {
 // All views last for the call only.
 class RdbSink {
  public:
+  virtual void on_version(int /*version*/) {}
   virtual Result<> on_aux(Bytes key, Bytes value) = 0;
   virtual Result<> on_select(std::uint64_t db) = 0;
   // A hint, and not to be trusted: it comes from the file.

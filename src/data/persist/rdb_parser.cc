@@ -1,6 +1,6 @@
 #include "data/persist/rdb_parser.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -10,10 +10,12 @@
 namespace banyan::persist {
 namespace {
 
-bool is_opcode(std::uint8_t byte) { return byte >= std::to_underlying(RdbOpcode::slot_import); }
+bool is_opcode(std::uint8_t byte) { return byte >= std::to_underlying(RdbOpcode::hash_template); }
 
 std::string_view opcode_shape(RdbOpcode opcode, int version) {
   switch (opcode) {
+    case RdbOpcode::hash_template:
+      return "l(s)";
     case RdbOpcode::slot_import:
       return "s(ll)";
     case RdbOpcode::slot_info:
@@ -46,6 +48,13 @@ std::string_view opcode_shape(RdbOpcode opcode, int version) {
 
 }  // namespace
 
+std::string newer_version_warning(int version) {
+  return fmt::format(
+      "The snapshot has the RDB version {}, and the newest that Banyan knows is {}. It was loaded "
+      "because all its records are of known kinds.",
+      version, known_rdb_version(version));
+}
+
 std::unexpected<Error> RdbParser::corrupt(Bytes what) const {
   return fail(Errc::corrupt, fmt::format("{} (at byte {})", what, offset_));
 }
@@ -60,7 +69,11 @@ Result<const RdbItem*> RdbParser::next(Bytes& input) {
     if (!scanning_) {
       needed_ = 1;
       if (input.empty()) return fail(Errc::need_more);
-      TRY_DO(start_item(static_cast<std::uint8_t>(input[0])));
+      if (is_template_hash(static_cast<std::uint8_t>(input[0]), version_)) [[unlikely]] {
+        TRY_DO(take_template_hash(input));
+        return &item_;
+      }
+      TRY_DO(start_item(input));
     }
     TRY(const std::size_t size, scanner_.scan(input, offset_));
     scanning_ = false;
@@ -84,14 +97,9 @@ Result<> RdbParser::take_header(Bytes& input) {
       return corrupt("The data do not begin with the signature of an RDB file");
     version = version * 10 + (c - '0');
   }
-  if (is_valkey && version != kRdbVersionOfValkey)
-    return corrupt(fmt::format(
-        "RDB format version {} of Valkey ({}) is not supported; the newest supported version is {}",
-        version, input.substr(0, kRdbHeaderBytes), kRdbVersionOfValkey));
-  if (!is_valkey && (version < kRdbVersionMin || version > kRdbVersionMax))
-    return corrupt(
-        fmt::format("RDB format version {} is not supported; the newest supported version is {}",
-                    version, kRdbVersionMax));
+  if (version < kRdbVersionMin || is_valkey != (version >= kRdbVersionOfValkey))
+    return corrupt(fmt::format("RDB format version {} ({}) is not supported", version,
+                               input.substr(0, kRdbHeaderBytes)));
   input.remove_prefix(kRdbHeaderBytes);
   offset_ += kRdbHeaderBytes;
   version_ = version;
@@ -99,16 +107,64 @@ Result<> RdbParser::take_header(Bytes& input) {
   return {};
 }
 
-Result<> RdbParser::start_item(std::uint8_t first) {
+Result<> RdbParser::take_template_hash(Bytes& input) {
+  RdbReader reader(input, offset_);
+  const auto read = [&]() -> Result<> {
+    TRY(const std::uint8_t type, reader.byte());
+    TRY_DO(reader.skip_string());
+    TRY(value_scratch_, templates_.expand(reader, type));
+    return {};
+  };
+  if (Result<> done = read(); !done) {
+    needed_ = reader.needed();
+    return done;
+  }
+  const std::size_t size = reader.position();
+  reader.seek(1);
+  TRY_DO(decode_key(reader, RdbType::hash));
+  std::get<RdbKey>(item_).payload = value_scratch_;
+  input.remove_prefix(size);
+  offset_ += size;
+  return {};
+}
+
+// In a version that we know, an unknown record is damage. In a newer one it is a new feature. The
+// numbers of value types grow from 0, and those of opcodes shrink from 255.
+std::unexpected<Error> RdbParser::refuse_record(Bytes input) {
+  const auto first = static_cast<std::uint8_t>(input[0]);
+  if (is_known_rdb_version(version_))
+    return corrupt(fmt::format("unknown value type or opcode {}", first));
+  std::string record = fmt::format("a record with the opcode {}", first);
+  if (first < 128) {
+    RdbReader reader(input, offset_);
+    reader.seek(1);
+    const Result<Bytes> key = reader.string(key_scratch_);
+    needed_ = reader.needed();
+    if (!key) return std::unexpected(key.error());
+    record = fmt::format("the key {:?} of the value type {}", key->substr(0, 64), first);
+  }
+  return corrupt(
+      fmt::format("The snapshot has the RDB version {} and contains {}, which Banyan cannot load",
+                  version_, record));
+}
+
+Result<> RdbParser::start_item(Bytes input) {
+  const auto first = static_cast<std::uint8_t>(input[0]);
+  if (RdbOpcode{first} == RdbOpcode::hash_template && !has_hash_templates(version_)) {
+    if (version_ <= kRdbVersionOfValkey) return refuse_record(input);
+    return corrupt(
+        "The snapshot contains commands among its keys (opcode 242), which Banyan cannot load. "
+        "Use a snapshot that Valkey has saved with BGSAVE");
+  }
   if (!is_opcode(first)) {
     const RdbType type = type_of_byte(first, version_);
-    if (type == RdbType::unknown)
-      return corrupt(fmt::format("unknown value type or opcode {}", first));
+    if (type == RdbType::unknown) return refuse_record(input);
     auto shape = payload_shape(type);
     if (!shape) return corrupt(shape.error().text());
     scanner_.start(1, "s", *shape);
   } else if (RdbOpcode{first} == RdbOpcode::slot_import && version_ < kRdbVersionOfValkey) {
-    return corrupt("opcode 243 (data that a module keeps about a key) is not supported");
+    return corrupt(
+        "opcode 243 (data that a module keeps about a key) is a record that Banyan cannot load");
   } else if (RdbOpcode{first} == RdbOpcode::function_pre_ga) {
     return corrupt("functions in the format of a pre-release version of Redis are not supported");
   } else {
@@ -173,6 +229,9 @@ Result<bool> RdbParser::decode(Bytes item) {
     case RdbOpcode::expire_ms:
     case RdbOpcode::expire_seconds:
       TRY_DO(decode_meta(reader, RdbOpcode{first}));
+      break;
+    case RdbOpcode::hash_template:
+      TRY_DO(templates_.define(reader));
       break;
     case RdbOpcode::slot_import:  // the keys that have arrived follow like all others
       break;

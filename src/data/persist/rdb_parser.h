@@ -5,6 +5,8 @@
 //              What the file puts before a key (expiry, idle time, frequency) is part of the key.
 // Invariants   Boundaries are exact for every type, stored by us or not. The content of a payload
 //              is not checked, only its lengths: the code that decodes it does that.
+//              A file of a newer version than we know is read for as long as its records are known.
+//              A hash with a template comes as an ordinary hash.
 // Threads      None.
 // Failure      need_more: the bytes end inside an item. corrupt: what, and at which byte; the
 //              parser is then of no further use.
@@ -17,6 +19,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "data/persist/hash_templates.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
 #include "data/persist/rdb_shape.h"
@@ -73,7 +76,9 @@ class RdbParser {
 
  private:
   Result<> take_header(Bytes& input);
-  Result<> start_item(std::uint8_t first);
+  Result<> start_item(Bytes input);
+  Result<> take_template_hash(Bytes& input);
+  std::unexpected<Error> refuse_record(Bytes input);
   // Fills item_. False when the bytes only say something of the key to come.
   Result<bool> decode(Bytes item);
   Result<> decode_meta(RdbReader& reader, RdbOpcode opcode);
@@ -86,9 +91,13 @@ class RdbParser {
   ShapeScanner scanner_;
   std::size_t needed_ = 0;
   std::uint64_t offset_ = 0;
+  HashTemplates templates_;
   RdbKeyMeta meta_;  // of the key to come
   RdbItem item_;
   std::string key_scratch_, value_scratch_;
 };
+
+// The sentence for people about a file that has loaded although its version is not known.
+std::string newer_version_warning(int version);
 
 }  // namespace banyan::persist

@@ -46,6 +46,7 @@ constexpr TypeFacts kTypes[] = {
     {"stream 5", "(ss)llllllll(slll(i8l)(s88(i))(i))ll(s(sll))ll"},
     {"array", "n(l)[lv]"},
     {"hash with expiring fields (Valkey)", "(ss8)"},
+    {"path hash (Valkey)", "(s(ss))"},
 };
 
 constexpr TypeFacts kNoType;

@@ -262,7 +262,8 @@ std::optional<std::int64_t> StreamValue::lag(const StreamGroup& group) const {
   std::int64_t read = group.entries_read;
   if (read == StreamGroup::kReadUnknown || may_have_tombstone_from(group.last_id))
     read = entries_up_to(group.last_id);
-  if (read == StreamGroup::kReadUnknown) return std::nullopt;
+  if (read == StreamGroup::kReadUnknown || static_cast<std::uint64_t>(read) > entries_added())
+    return std::nullopt;
   return static_cast<std::int64_t>(entries_added() - static_cast<std::uint64_t>(read));
 }
 

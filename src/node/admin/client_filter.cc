@@ -115,7 +115,8 @@ Result<ClientFilter> ClientFilter::parse(Call& call, Instant now) {
     if (name == "skipme" && (call.is(i, "yes") || call.is(i, "no"))) {
       filter.skips_self = call.is(i, "yes");
     } else if (name == "id") {
-      TRY(filter.ids, parse_ids(call, i));
+      TRY(const std::vector<std::uint64_t> ids, parse_ids(call, i));
+      filter.ids.insert(filter.ids.end(), ids.begin(), ids.end());
     } else if (name == "maxage" || name == "idle") {
       TRY(filter.conditions.emplace_back(), parse_age(name, call.arg(i), now));
     } else {

@@ -22,6 +22,7 @@ namespace {
 Result<> config_get(Call& call) {
   const std::vector<std::string> patterns(call.words.begin() + 2, call.words.end());
   const auto pairs = node_of(call).config().get(patterns);
+  call.session.knows_databases |= std::ranges::count(patterns, "cluster-databases") > 0;
   call.reply.map(pairs.size());
   for (const auto& [name, value] : pairs) {
     call.reply.bulk(name);

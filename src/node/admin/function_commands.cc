@@ -137,6 +137,7 @@ Result<> dump_libraries(Call& call) {
 }
 
 Result<std::vector<scripts::Library>> read_payload(Call& call, Bytes payload) {
+  if (!call.is_replayed()) TRY_DO(persist::check_dump_version(payload));
   TRY(const std::vector<std::string> texts, scripts::parse_function_dump(payload));
   std::vector<scripts::Library> libraries;
   for (const std::string& text : texts) {

@@ -25,14 +25,15 @@ std::string save_lines(Node& node) {
       "rdb_last_bgsave_time_sec:{}\r\n"
       "rdb_current_bgsave_time_sec:{}\r\n"
       "rdb_saves:{}\r\n"
+      "rdb_saves_consecutive_failures:{}\r\n"
       "rdb_last_cow_size:0\r\n"
       "rdb_last_load_keys_expired:{}\r\n"
       "rdb_last_load_keys_loaded:{}\r\n",
       count_changes(node) - stats.dirty_at_save,
       snapshots.is_running() && !snapshots.is_rewriting() ? 1 : 0, stats.last_save_ms / 1000,
-      stats.last_ok ? "ok" : "err", stats.last_seconds,
+      stats.last_ok() ? "ok" : "err", stats.last_seconds,
       snapshots.is_running() && !snapshots.is_rewriting() ? seconds(snapshots.running_for()) : -1,
-      stats.saves, load.keys_expired, load.keys_loaded);
+      stats.saves, stats.failures_in_a_row, load.keys_expired, load.keys_loaded);
 }
 
 std::string aof_lines(Node& node) {

@@ -77,16 +77,13 @@ std::string server_info(Node& node) {
 std::string clients_info(Node& node) {
   std::size_t clients = 0, held = 0, input_max = 0, output_max = 0, subscribed = 0, watching = 0;
   for (const auto& worker : node.workers()) {
-    for (const auto& [id, connection] : worker->connections()) {
-      if (connection->session().kind != commands::SessionKind::normal) continue;
-      ++clients;
-      if (connection->is_blocked()) ++held;
-      if (connection->is_subscribed()) ++subscribed;
-      if (const auto* state = dispatch::find_state(connection->session()))
-        watching += state->watches.keys.empty() ? 0 : 1;
-      input_max = std::max(input_max, connection->input_capacity());
-      output_max = std::max(output_max, connection->output().memory_bytes());
-    }
+    const ClientCensus::Totals totals = worker->census().count();
+    clients += totals.sum.clients;
+    held += totals.sum.blocked;
+    subscribed += totals.sum.subscribed;
+    watching += totals.sum.watching;
+    input_max = std::max(input_max, totals.input_max);
+    output_max = std::max(output_max, totals.output_max);
   }
   const auto keys = node.interest().count_blocking_keys();
   const Pause::Summary pause = node.pause().summary(node.main_worker().loop().now());

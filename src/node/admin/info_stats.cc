@@ -33,6 +33,8 @@ NodeTotals totals_of(Node& node) {
     totals.keys.misses += keys.misses - tools.misses;
     totals.keys.expired += keys.expired;
     totals.keys.expired_fields += keys.expired_fields;
+    totals.keys.expired_unasked += keys.expired_unasked;
+    totals.keys.expired_fields_unasked += keys.expired_fields_unasked;
     totals.keys.evicted += keys.evicted;
   }
   return totals;
@@ -198,6 +200,9 @@ std::string denial_lines(Node& node) {
 std::string stats_info(Node& node) {
   const NodeTotals totals = totals_of(node);
   return traffic_lines(node, totals) + keys_lines(node, totals) + loop_lines(node, totals) +
+         fmt::format("expired_keys_active:{}\r\nexpired_subkeys_active:{}\r\nexpired_fields:{}\r\n",
+                     totals.keys.expired_unasked, totals.keys.expired_fields_unasked,
+                     totals.keys.expired_fields) +
          fmt::format("tool_commands_processed:{}\r\n", totals.tool_commands) + denial_lines(node) +
          user_lines(node);
 }

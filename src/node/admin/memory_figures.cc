@@ -48,6 +48,7 @@ MemoryFigures memory_figures(Node& node) {
   figures.used = process.allocated_bytes + site_pages;
   node.metrics().note_used_bytes(figures.used);
   figures.peak = node.metrics().peak_bytes();
+  figures.peak_time = node.metrics().peak_time();
   figures.startup = node.metrics().startup_bytes();
   figures.resident = process.resident_bytes;
   figures.allocated = process.allocator_allocated_bytes;
@@ -76,11 +77,10 @@ MemoryFigures memory_figures(Node& node) {
                                           : std::min(figures.replication_buffers, backlog_size);
   figures.clients_replicas = figures.replication_buffers - figures.backlog;
   for (const auto& worker : node.workers()) {
-    for (const auto& [id, connection] : worker->connections()) {
-      ++figures.clients;
-      figures.clients_normal += connection->memory_bytes();
-      figures.clients_shared += connection->output().shared_bytes();
-    }
+    const ClientCensus::Totals clients = worker->census().count();
+    figures.clients += worker->connections().size();
+    figures.clients_normal += clients.sum.memory_bytes;
+    figures.clients_shared += clients.shared_bytes;
   }
   for (unsigned number = 0; number < node.keyspace().database_count(); ++number) {
     const store::TableSet& database = node.keyspace().database(number);
@@ -106,13 +106,15 @@ std::string used_lines(const MemoryFigures& m) {
   return fmt::format(
       "used_memory:{}\r\nused_memory_human:{}\r\nused_memory_rss:{}\r\n"
       "used_memory_rss_human:{}\r\nused_memory_peak:{}\r\nused_memory_peak_human:{}\r\n"
+      "used_memory_peak_time:{}\r\n"
       "used_memory_peak_perc:{:.2f}%\r\nused_memory_overhead:{}\r\nused_memory_startup:{}\r\n"
       "used_memory_dataset:{}\r\nused_memory_dataset_perc:{:.2f}%\r\nallocator_allocated:{}\r\n"
       "allocator_active:{}\r\nallocator_resident:{}\r\ntotal_system_memory:{}\r\n"
       "total_system_memory_human:{}\r\n",
       m.used, human_bytes(m.used), m.resident, human_bytes(m.resident), m.peak, human_bytes(m.peak),
-      m.peak_percent(), m.overhead(), m.startup, m.dataset(), m.dataset_percent(), m.allocated,
-      m.active, m.allocator_resident, m.total_of_machine, human_bytes(m.total_of_machine));
+      m.peak_time / 1000, m.peak_percent(), m.overhead(), m.startup, m.dataset(),
+      m.dataset_percent(), m.allocated, m.active, m.allocator_resident, m.total_of_machine,
+      human_bytes(m.total_of_machine));
 }
 
 std::string script_lines(Node& node, const MemoryFigures& m) {

@@ -14,6 +14,7 @@ namespace banyan::node {
 
 struct MemoryFigures {
   std::uint64_t used = 0, peak = 0, startup = 0;
+  UnixMs peak_time = 0;
   std::uint64_t allocated = 0, active = 0, allocator_resident = 0;  // of the allocator
   std::uint64_t resident = 0, total_of_machine = 0;
 

@@ -155,7 +155,7 @@ constexpr CommandSpec kSubcommands[] = {
      .since = "8.0.0",
      .group = Group::scripting,
      .arity = exactly(3),
-     .flags = Flag::no_script,
+     .flags = Flag::no_script | Flag::stale,
      .syntax = "sha1",
      .run = show_script},
 };

@@ -149,12 +149,12 @@ void Shutdown::save() {
   const Worker::Inside inside(node_.main_worker());
   node_.replication().replicas().close_syncing("this server is saving its data to shut down");
   node_.snapshots().stop();
-  const bool last_ok = node_.snapshots().stats().last_ok;
-  const auto over = [this, last_ok](bool ok, std::int64_t) {
+  const std::uint64_t failures = node_.snapshots().stats().failures_in_a_row;
+  const auto over = [this, failures](bool ok, std::int64_t) {
     // The client that sent SHUTDOWN gets the error; a failed save here is no reason to refuse
     // writes.
     if (!ok) {
-      node_.snapshots().stats().last_ok = last_ok;
+      node_.snapshots().stats().failures_in_a_row = failures;
       node_.snapshots().refresh_policy();
     }
     on_saved(ok);

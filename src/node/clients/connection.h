@@ -19,6 +19,7 @@
 #include "data/log/ancestry.h"
 #include "data/store/transfer_memory.h"
 #include "dispatch/dispatcher.h"
+#include "node/clients/client_census.h"
 #include "protocols/replication/replica_feed.h"
 #include "resp/output.h"
 #include "resp/request_parser.h"
@@ -132,6 +133,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   replication::ReplicaFeed& feed_core();
 
  private:
+  void note_activity();
   void flush_later();
   void send_output();
   std::size_t read(std::span<char> room);
@@ -165,6 +167,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   bool writing_ = false;   // waits for room to write
   bool closing_ = false;
   bool flush_queued_ = false;
+  ClientCensus::Record census_record_;
   std::uint64_t bytes_out_ = 0;
   Instant soft_limit_since_{};  // so long the output has been above its soft limit without a break
   static constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
@@ -185,6 +188,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   // The writes to slots that move here pile up in pending_ while this node compares its copy with
   // the source's. Like the buffers of the source, they are no reason to evict keys.
   std::unique_ptr<store::Charge> imported_input_;
+  friend class ClientCensus;
   friend class Worker;  // flush_queued_, answered_, withh* and last_sync_ are its marks
 };
 

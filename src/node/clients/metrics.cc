@@ -15,6 +15,8 @@ void Metrics::sample(std::span<const std::unique_ptr<Worker>> workers) {
   tick_rate_.measure(read_ticks(), now.time_since_epoch());
   ticks_per_us_ = tick_rate_.per_us();
   note_used_bytes(env_.allocated_bytes());
+  if (const std::uint64_t peak = peak_bytes(); std::exchange(sampled_peak_bytes_, peak) != peak)
+    peak_time_ = env_.unix_ms();
 
   std::array<std::uint64_t, kRates> totals = {};
   for (const auto& worker : workers) {

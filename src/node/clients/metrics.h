@@ -38,6 +38,8 @@ class Metrics {
     if (bytes > peak_bytes()) peak_bytes_.store(bytes, std::memory_order_relaxed);
   }
   std::uint64_t peak_bytes() const { return peak_bytes_.load(std::memory_order_relaxed); }
+  // The time of the first sample at or after the peak.
+  UnixMs peak_time() const { return peak_time_; }
   std::uint64_t startup_bytes() const { return startup_bytes_; }
   // Processor time of the main thread, without the time in which its event loop waited.
   std::uint64_t main_loop_busy_us() const { return main_loop_busy_us_ - busy_us_at_reset_; }
@@ -58,6 +60,8 @@ class Metrics {
   Env& env_;
   std::uint64_t startup_bytes_;
   std::atomic<std::uint64_t> peak_bytes_ = 0;
+  std::uint64_t sampled_peak_bytes_ = 0;
+  std::atomic<UnixMs> peak_time_ = 0;
   std::uint64_t main_loop_busy_us_ = 0, busy_us_at_reset_ = 0;
   std::array<Series, kRates> series_ = {};
   std::size_t next_sample_ = 0;

@@ -99,6 +99,7 @@ bool Worker::end_turn() {
       continue;
     }
     if (on_close_) on_close_(*found->second);
+    census_.forget(*found->second);
     connections_.erase(found);
   }
   return more || !to_go_on_.empty() || (!to_flush_.empty() && !waits);
@@ -219,6 +220,7 @@ void Worker::add(std::unique_ptr<Stream> stream, std::uint64_t id) {
   Stream& socket = *stream;
   auto connection = std::make_unique<Connection>(*this, std::move(stream), id);
   socket.attach(loop_, *connection);
+  census_.list(*connection);
   logger_.verbose("Accepted a connection from {}", connection->peer().to_string());
   const bool is_new = connections_.emplace(id, std::move(connection)).second;
   CHECK(is_new);
@@ -316,6 +318,7 @@ void Worker::send_later(std::uint64_t id) {
 void Worker::resume_later(std::uint64_t id) {
   if (Connection* connection = find(id)) {
     connection->answered_ = true;
+    census_.list(*connection);
     connection->session().shows_data = true;
   }
   to_resume_.push_back(id);

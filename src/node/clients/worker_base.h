@@ -10,6 +10,7 @@
 #include "base/env.h"
 #include "config/settings.h"
 #include "dispatch/dispatcher.h"
+#include "node/clients/client_census.h"
 #include "node/clients/client_total.h"
 #include "node/logger.h"
 
@@ -102,6 +103,7 @@ class WorkerBase : public dispatch::Host {
   void count_input_limit_disconnection() { ++traffic_.input_limit_disconnections; }
   void count_output_limit_disconnection() { ++traffic_.output_limit_disconnections; }
   TrafficCounters& traffic() { return traffic_; }
+  ClientCensus& census() { return census_; }
   ClientTotal& client_total() { return *client_total_; }
   void set_client_total(ClientTotal& total) { client_total_ = &total; }
 
@@ -137,6 +139,7 @@ class WorkerBase : public dispatch::Host {
   std::vector<Connection*> to_flush_;
   std::vector<std::uint64_t> to_go_on_;
   TrafficCounters traffic_;
+  ClientCensus census_;
   ClientTotal* client_total_ = nullptr;
   unsigned depth_ = 0;
   bool led_ = false;  // when what still waits to be sent was written

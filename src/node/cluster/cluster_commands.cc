@@ -19,11 +19,8 @@ Result<> ask(Call& call, ClusterDriver& /*driver*/) {
   return {};
 }
 
-// Outside of a cluster, for clients that follow redirections (CLIENT CAPA).
+// Outside of a cluster, this matters only to clients that follow redirections (CLIENT CAPA).
 Result<> choose_node(Call& call, bool reads_replica) {
-  const dispatch::ClientState* state = dispatch::find_state(call.session);
-  if (node_of(call).cluster_driver() == nullptr && (state == nullptr || !state->follows_redirects))
-    return fail("This instance has cluster support disabled");
   call.session.reads_replica = reads_replica;
   call.reply.ok();
   return {};
@@ -161,7 +158,8 @@ constexpr CommandSpec kSubcommands[] = {
     entry("cluster|failover", "3.0.0", at_least(2), kOrder,
           {"Promotes this replica in place of its primary.", "O(1)", "[FORCE|TAKEOVER]"},
           in_cluster<cluster_fail_over>),
-    entry("cluster|flushslot", "9.0.0", at_least(3), kOrder | Flag::in_stream,
+    entry("cluster|flushslot", "9.0.0", at_least(3),
+          (kOrder & ~Flag::stale) | Flag::write | Flag::empties_slots,
           {"Deletes the keys that this node has in a slot.", "O(N) in the keys of the slot.",
            "slot [ASYNC | SYNC]"},
           cluster_flush_slot, Category::keyspace),
@@ -172,7 +170,7 @@ constexpr CommandSpec kSubcommands[] = {
     entry("cluster|getkeysinslot", "3.0.0", exactly(4), Flag::stale | Flag::exclusive,
           {"Lists keys of a slot.", "O(N) in the keys listed.", "slot count"},
           in_cluster<cluster_get_keys_in_slot>),
-    entry("cluster|getslotmigrations", "9.0.0", exactly(2), kList,
+    entry("cluster|getslotmigrations", "9.0.0", exactly(2), kList | Flag::no_async_loading,
           {"Lists the slot migrations from and to this node.", "O(N) in the slot migrations."},
           in_cluster<cluster_get_slot_migrations>),
     entry("cluster|help", "5.0.0", exactly(2), Flag::loading | Flag::stale,
@@ -280,8 +278,8 @@ constexpr CommandSpec kTable[] = {
      .since = "8.4.0",
      .group = Group::server,
      .arity = at_least(5),
-     .flags =
-         Flag::write | Flag::no_script | Flag::exclusive | Flag::main_worker | Flag::ends_batch,
+     .flags = Flag::write | Flag::no_script | Flag::exclusive | Flag::main_worker |
+              Flag::ends_batch | Flag::empties_slots,
      .categories = Category::keyspace | Category::dangerous,
      .syntax = "RANGES numranges:integer <slots: start-slot end-slot> ...",
      .run = trim_slots},

@@ -280,11 +280,6 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   const cluster::Node* owner = driver.state().owner(slot);
   const bool is_so = action == Action::node && owner != nullptr && owner->id == other;
   if (is_so && !driver.state().self().is_primary()) return reply_ok(call, {});
-  if (action == Action::migrating && driver.slot_keys().has_beyond_database_0(slot))
-    return fail(
-        fmt::format("Slot {} has keys in databases other than 0, which a key-by-key migration "
-                    "would not move. Use CLUSTER MIGRATESLOTS",
-                    slot));
   TRY(const bool was_left,
       action == Action::importing ? driver.leftover_keys().make_room(slot) : Result<bool>(false));
   const bool has_keys = driver.has_keys(slot);

@@ -157,10 +157,26 @@ Result<> cluster_count_keys_in_slot(Call& call, ClusterDriver& /*driver*/) {
   return {};
 }
 
-Result<> cluster_get_keys_in_slot(Call& call, ClusterDriver& /*driver*/) {
+// A tool that knows only database 0 would move its keys, and then give the slot away without the
+// others.
+static Result<> check_knows_databases(const Call& call, ClusterDriver& driver, cluster::Slot slot) {
+  const bool is_leaving = std::ranges::any_of(driver.state().open_slots, [slot](const auto& open) {
+    return open.slot == slot && !open.is_importing;
+  });
+  if (!is_leaving || call.db.number() != 0 || call.session.knows_databases ||
+      !driver.slot_keys().has_beyond_database_0(slot))
+    return {};
+  return fail(
+      fmt::format("Slot {} has keys in databases other than 0. Move those first, or finish the "
+                  "migration with a tool that knows them, such as valkey-cli --cluster fix",
+                  slot));
+}
+
+Result<> cluster_get_keys_in_slot(Call& call, ClusterDriver& driver) {
   TRY(const std::int64_t slot, call.int_arg(2));
   TRY(const std::int64_t count, call.int_arg(3));
   if (!is_slot(slot) || count < 0) return fail("Invalid slot or number of keys");
+  TRY_DO(check_knows_databases(call, driver, static_cast<cluster::Slot>(slot)));
   const store::Table& table =
       call.db.context().keyspace.database(call.db.number()).table(static_cast<cluster::Slot>(slot));
   const auto wanted = std::min(table.size(), static_cast<std::uint64_t>(count));

@@ -55,7 +55,11 @@ Result<> flush_for_client(Call& call, const cluster::SlotSet& slots, bool spares
     if (!served && needed.has(slot)) served = slot;
   });
   if (served) return fail(fmt::format("the slot {} is served by this node", *served));
+  const log::Log& log = node_of(call).shared().log;
+  const log::Offset before = log.next();
   slots.for_each([&](cluster::Slot slot) { driver->leftover_keys().flush(slot); });
+  // The deletions are logged one by one. The reply and WAIT must wait for the last of them.
+  if (log.next() != before) call.session.last_write_offset = log.next().bytes();
   call.reply.ok();
   return {};
 }

@@ -36,6 +36,7 @@ struct Restored {
   std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
   bool has_local_writes = false;  // see persist::RdbInfo
+  bool is_of_luajit = false;      // see DataLoader::Origin
   // Only `saved` data are those of their position. The others begin a history and files of their
   // own.
   enum class Origin : std::uint8_t {

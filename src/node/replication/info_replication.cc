@@ -66,6 +66,12 @@ std::string link_lines(Node& node, Instant now) {
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
                        link.down_since() ? seconds(now - *link.down_since()) : -1);
+  const LinkHistory& history = replication.upstream().link_history();
+  if (up) out += fmt::format("master_link_up_since_seconds:{}\r\n", seconds(history.up_for(now)));
+  out += fmt::format(
+      "master_current_sync_attempts:{}\r\nmaster_total_sync_attempts:{}\r\n"
+      "total_disconnect_time_sec:{}\r\n",
+      history.present_attempts(), history.all_attempts(), seconds(history.down_in_all(now)));
   return out + fmt::format(
                    "slave_priority:{}\r\n"
                    "slave_read_only:{}\r\n"

@@ -36,7 +36,7 @@ struct ParallelWrites::Lane {
   void run(const dispatch::Request& request) {
     const dispatch::Invocation command{
         .found = request.found, .words = batch.words(request), .keys = batch.keys(request)};
-    runner.begin(session);
+    runner.begin(session, *command.found.spec);
     if (Result<> done = runner.invoke_hot(session, command, scratch); !done) [[unlikely]]
       failures.push_back({{command.words.begin(), command.words.end()}, std::move(done).error()});
     CHECK(runner.log(session.database, command.words, {}) == 0);  // a replica only counts changes

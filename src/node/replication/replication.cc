@@ -187,6 +187,7 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
     node_.logger().notice(
         "REPLICAOF changes nothing, because this server is already a replica of {}:{}.",
         primary->host, primary->port);
+    if (upstream_.link().lacks_feature()) upstream_.on(link::PrimaryReady{});
     return;
   }
   // REPLICAOF NO ONE makes a primary serve clients, even if it may lack data.
@@ -395,6 +396,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     history_.begin(position);
     history_.inherit(loader.origin().ancestry, loader.origin().last_write);
   });
+  if (loader.origin().is_of_luajit) warn_of_changed_results(node_);
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(quorum::epoch_of(position->replid));
   node_.env().main_loop().offload([old] { old->clear(); }, [] {});

@@ -35,6 +35,7 @@ void Upstream::on(const link::Event& event) {
   // The core sends no Disconnect for a link that is already closed. An incomplete command from that
   // link must not stay in the log when this node is promoted.
   if (std::holds_alternative<link::Closed>(event)) disconnect();
+  if (std::holds_alternative<link::TopologyChanged>(event)) link_history_.on_new_primary();
   link_.on(event, worker_.loop().now(), actions_);
   carry_out();
 }
@@ -79,6 +80,7 @@ void Upstream::carry_out() {
             [&](const LogLine& a) { write_to_log(a); },
             [&](const link::Connect& a) {
               disconnect();
+              link_history_.on_attempt();
               const Address primary{a.primary.host, static_cast<std::uint16_t>(a.primary.port), {}};
               socket_ = worker_.loop().connect(primary, *this, connect_options_);
               session_.id = owner_.next_client_id();
@@ -112,6 +114,9 @@ void Upstream::carry_out() {
   }
   actions_.clear();
   carrying_out_ = false;
+  link_history_.on_state(link_.primary().has_value(),
+                         link_.state() == replication::ReplicaLink::State::streaming,
+                         worker_.loop().now());
   owner_.on_link_state();
 }
 

@@ -19,6 +19,7 @@
 #include "node/clients/worker.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/gathered_writes.h"
+#include "node/replication/link_history.h"
 #include "node/replication/parallel_writes.h"
 #include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
@@ -97,6 +98,7 @@ class Upstream final : private StreamHandler {
   HistoryObserver* site = nullptr;     // which takes its part of a snapshot
   // The number of commands of the stream that failed.
   std::uint64_t stream_errors() const { return errors_; }
+  const LinkHistory& link_history() const { return link_history_; }
   std::uint64_t parallel_writes() const { return parallel_.applied_commands(); }
 
  private:
@@ -145,6 +147,7 @@ class Upstream final : private StreamHandler {
   log::Log& log_;
   UpstreamOwner& owner_;
   replication::ReplicaLink link_;
+  LinkHistory link_history_;
   replication::link::Actions actions_;
   bool carrying_out_ = false;
   ConnectOptions connect_options_;
@@ -158,6 +161,7 @@ class Upstream final : private StreamHandler {
   std::unique_ptr<DataLoader> loader_;
   std::unique_ptr<persist::RdbLoader> rdb_;
   std::string load_error_;
+  bool has_met_foreign_data_ = false;
   std::uint64_t snapshot_number_ = 0;
   // Nothing is read during key-load-delay, or behind a snapshot that has to wait for a file.
   const config::Persistence& loading_;

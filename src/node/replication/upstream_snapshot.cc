@@ -20,7 +20,7 @@ void Upstream::handle(const link::BeginSnapshot& action) {
       loader_->sink(),
       persist::RdbLoader::Limits{.verify_checksum = loader_options.verify_checksum});
   load_error_.clear();
-  is_received_ = false;
+  is_received_ = has_met_foreign_data_ = false;
   delay_.forget();
 }
 
@@ -39,7 +39,10 @@ void Upstream::receive_snapshot(Bytes& input) {
   const replication::PayloadReader::Piece piece = payload_->next(input);
   for (const Bytes part : {piece.held, piece.fresh}) {
     if (part.empty() || !load_error_.empty()) continue;
-    if (const auto fed = rdb_->feed(part); !fed) load_error_ = fed.error().describe();
+    if (const auto fed = rdb_->feed(part); !fed) {
+      load_error_ = fed.error().describe();
+      has_met_foreign_data_ = persist::is_about_foreign_data(fed.error());
+    }
   }
   if (delay_.is_on()) delay_.add(loader_->keys_seen() - keys_before);
   is_received_ = piece.done;
@@ -54,7 +57,8 @@ bool Upstream::must_pause() {
 }
 
 void Upstream::end_snapshot() {
-  if (!load_error_.empty()) return on(link::SnapshotFailed{snapshot_number_, load_error_});
+  if (!load_error_.empty())
+    return on(link::SnapshotFailed{snapshot_number_, load_error_, has_met_foreign_data_});
   payload_.reset();
   on(link::SnapshotReceived{snapshot_number_});
 }

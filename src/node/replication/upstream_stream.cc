@@ -293,7 +293,7 @@ Result<> Upstream::judge(std::span<const Bytes> words, const Error& error) {
 bool Upstream::give_up(const Error& cause) {
   const bool is_torn = std::exchange(is_block_begun_, false);
   on(link::StreamApplied{applied_});
-  on(link::WriteFailed{std::string(cause.text()), is_torn});
+  on(link::WriteFailed{std::string(cause.text()), is_torn, is_not_understood(cause)});
   return false;
 }
 

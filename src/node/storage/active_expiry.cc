@@ -129,6 +129,7 @@ void ActiveExpiry::expire_keys(Worker& worker, unsigned number, store::Table& ta
     (void)database.peek(keyspace_.key(key));
     worker.dispatcher().log_effects(number);
   }
+  database.context().counters.expired_unasked += found.keys.size();
   round.looked_at += found.looked_at;
   round.expired += found.keys.size();
 }
@@ -144,6 +145,7 @@ void ActiveExpiry::expire_first_hash(Worker& worker, unsigned number, store::Tab
   const std::size_t expired =
       collections::expire_fields(database, keyspace_.key(key), kFieldsAtOnce);
   database.context().now = now;
+  database.context().counters.expired_fields_unasked += expired;
   // If another value has replaced the hash, its record may still be here.
   if (expired == 0) table.move_field_expiry(key, soonest, kNoExpiry);
   worker.dispatcher().log_effects(number);

@@ -38,6 +38,8 @@ constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
 void DataLoader::report(Logger& logger) const {
+  if (!persist::is_known_rdb_version(version_))
+    logger.warning("{}", persist::newer_version_warning(version_));
   if (origin_.was_repaired)
     logger.warning(
         "These data come from a file that banyan-check has repaired, so keys may be missing, and "
@@ -52,6 +54,17 @@ void DataLoader::report(Logger& logger) const {
     if (library->is_disabled()) logger.warning("{}", library->warning());
 }
 
+void warn_of_changed_results(Node& node) {
+  if (node.settings().limits.lua_legacy_results) return;
+  for (const auto& [name, library] : node.shared().functions.all())
+    if (library->may_need_legacy_results())
+      node.logger().warning(
+          "The library '{}' comes from a version that ran scripts in LuaJIT. Functions such as "
+          "cjson.encode and string.format now return what they do in Redis. If your data depend on "
+          "their earlier results, set lua-legacy-results to yes before clients call the library.",
+          name);
+}
+
 void DataLoader::adopt_rest(Node& node) {
   node.shared().functions.replace_by(functions_);
   if (site_ != nullptr) site_->on_snapshot(std::move(site_state_));
@@ -63,6 +76,8 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == persist::kAuxWatched) origin_.was_watched = true;
   if (key == persist::kAuxLocalWrites) origin_.has_local_writes = true;
   if (key == persist::kAuxRepaired) origin_.was_repaired = true;
+  // Those versions reported Redis 7.2.5, but never wrote its format, which is version 11.
+  if (key == "redis-ver") origin_.is_of_luajit = value == "7.2.5" && version_ != 11;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
       unknown_aux_.size() < kUnknownAuxMax)
@@ -130,6 +145,7 @@ Restored restored_by(const DataLoader& loader) {
   restored.last_write = loader.origin().last_write;
   if (loader.origin().was_repaired) restored.origin = Restored::Origin::salvage;
   restored.was_watched = loader.origin().was_watched;
+  restored.is_of_luajit = loader.origin().is_of_luajit;
   restored.has_local_writes = loader.origin().has_local_writes;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;

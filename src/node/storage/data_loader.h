@@ -56,6 +56,7 @@ class DataLoader final : private persist::RdbSink {
     std::optional<log::Position> last_write;  // as in Restored
     bool was_watched = false;
     bool was_repaired = false;
+    bool is_of_luajit = false;  // a version of Banyan whose scripts ran in LuaJIT wrote the file
     bool has_local_writes = false;   // see persist::RdbInfo
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
@@ -64,6 +65,7 @@ class DataLoader final : private persist::RdbSink {
   void adopt_rest(Node& node);
 
  private:
+  void on_version(int version) override { version_ = version; }
   Result<> on_aux(Bytes key, Bytes value) override;
   Result<> on_select(std::uint64_t db) override;
   Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) override;
@@ -76,6 +78,7 @@ class DataLoader final : private persist::RdbSink {
   HistoryObserver* const site_;
   std::unique_ptr<HistoryObserver::Loaded> site_state_;
   persist::ForeignKeys foreign_;
+  int version_ = 0;
   std::size_t database_ = 0;
   std::uint64_t keys_seen_ = 0;
   Origin origin_;
@@ -84,5 +87,8 @@ class DataLoader final : private persist::RdbSink {
 };
 
 Restored restored_by(const DataLoader& loader);
+// Call this after loading data that `is_of_luajit`. It names the libraries whose results may
+// differ.
+void warn_of_changed_results(Node& node);
 
 }  // namespace banyan::node

@@ -140,6 +140,7 @@ void Persistence::finish_loading() {
   Restored restored = aof_ ? aof_->take_restored() : adopt_snapshot();
   node_.logger().notice("Loaded the {} in {:.3f} seconds.", aof_ ? "append-only file" : "snapshot",
                         std::chrono::duration<double>(took).count());
+  if (restored.is_of_luajit) warn_of_changed_results(node_);
   if (directory_.is_restoring()) {
     restored.origin = Restored::Origin::backup;
     on_new_data();
@@ -214,7 +215,8 @@ void Persistence::tick() {
   const Snapshots& snapshots = node_.snapshots();
   if (snapshots.is_running() || snapshots.is_torn() || is_loading()) return;
   const Instant now = node_.main_worker().loop().now();
-  if (!snapshots.stats().last_ok && now - snapshots.stats().last_attempt < kSaveRetryPause) return;
+  if (!snapshots.stats().last_ok() && now - snapshots.stats().last_attempt < kSaveRetryPause)
+    return;
   if (node_.policy().save_failed) {
     node_.logger().notice("Retrying the failed snapshot. Writes are refused until it succeeds.");
     return (void)node_.snapshots().start_file({});

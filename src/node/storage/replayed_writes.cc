@@ -22,11 +22,14 @@ bool may_leave_out(const config::Replication& settings, const commands::CommandS
                    const Error& error) {
   if (settings.propagation_errors == config::PropagationErrors::skip) return true;
   if (spec == nullptr || (settings.read_only && settings.ignore_maxmemory)) return false;
+  return !is_not_understood(error);
+}
+
+bool is_not_understood(const Error& error) {
   const std::string line = error.reply_line();
-  const bool is_not_understood = error.code() == Errc::syntax || error.code() == Errc::corrupt ||
-                                 line.contains("unknown") || line.contains("wrong number") ||
-                                 line.contains("payload") || line.contains("Bad data format");
-  return !is_not_understood;
+  return error.code() == Errc::corrupt || line.contains("syntax error") ||
+         line.contains("unknown") || line.contains("wrong number") || line.contains("payload") ||
+         line.contains("Bad data format");
 }
 
 std::string describe_failed_write(std::span<const Bytes> words, const commands::CommandSpec* spec,

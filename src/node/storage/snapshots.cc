@@ -228,7 +228,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
   if (!writer) {
     node_.logger().warning("Cannot begin to write the snapshot: {}", writer.error().text());
     if (kind_ == Kind::save && !is_torn_) {
-      stats_.last_ok = false;
+      ++stats_.failures_in_a_row;
       refresh_policy();
     }
     if (over) over(false, 0);
@@ -322,7 +322,7 @@ void Snapshots::on_file_over(bool ok, const std::string& error, std::int64_t byt
 }
 
 void Snapshots::on_save_over(bool ok, const std::string& error) {
-  stats_.last_ok = ok;
+  stats_.failures_in_a_row = ok ? 0 : stats_.failures_in_a_row + 1;
   stats_.last_seconds = std::chrono::duration_cast<std::chrono::seconds>(running_for()).count();
   if (ok) {
     note_success();
@@ -347,7 +347,7 @@ Result<> Snapshots::save_now() {
     node_.logger().warning("Cannot save the snapshot: {}", written.error().text());
     return written;
   }
-  stats_.last_ok = true;
+  stats_.failures_in_a_row = 0;
   refresh_policy();
   note_success();
   return {};
@@ -388,7 +388,7 @@ Result<> Snapshots::write_now(const Base& file) {
 void Snapshots::refresh_policy() {
   const config::Persistence& settings = node_.settings().persistence;
   const bool failed =
-      settings.stop_writes_on_save_error && !settings.save_points.empty() && !stats_.last_ok;
+      settings.stop_writes_on_save_error && !settings.save_points.empty() && !stats_.last_ok();
   if (node_.policy().save_failed == failed) return;
   node_.main_worker().alone([&] {
     node_.policy().save_failed = failed;

@@ -33,10 +33,12 @@ struct SaveStats {
   UnixMs last_save_ms = 0;
   Instant last_save{};
   Instant last_attempt{};
-  bool last_ok = true;
+  std::uint64_t failures_in_a_row = 0;
   std::int64_t last_seconds = -1;  // how long the last background save took
   std::uint64_t saves = 0;
   std::uint64_t dirty_at_save = 0;  // of the node's change count
+
+  bool last_ok() const { return failures_in_a_row == 0; }
 };
 
 class Snapshots {

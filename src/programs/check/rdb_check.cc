@@ -27,6 +27,8 @@ Result<bool> RdbCheck::check(const std::string& path) {
     return fail(fmt::format("RDB {} is intact, but has a type that Banyan lacks. {}.", path,
                             known.error().text()));
   }
+  if (!persist::is_known_rdb_version(loader_.version()))
+    console_.say("[offset {}] {}", end(), persist::newer_version_warning(loader_.version()));
   console_.say("[offset {}] \\o/ RDB looks OK! \\o/", end());
   say_counts();
   return true;

@@ -107,7 +107,7 @@ Result<int> version_of(Files& files, const std::string& path) {
   Bytes input = Bytes(head).substr(0, count);
   TRY_IN([[maybe_unused]] const persist::RdbItem* const item, parser.next(input),
          path + " does not begin with an RDB header");
-  return parser.version();
+  return persist::known_rdb_version(parser.version());
 }
 
 }  // namespace

@@ -217,6 +217,7 @@ void Server::apply_limits() {
     static_cast<config::Encodings&>(context.limits) = s.encodings;
     context.limits.table_secret = keyspace_.secret();
     context.rdb_format = s.persistence.rdb_format;
+    context.lua_legacy_results = s.limits.lua_legacy_results;
     context.expiry_deletion = s.memory.lazy_expire ? "UNLINK" : "DEL";
     context.own_deletion = s.memory.lazy_server_del ? "UNLINK" : "DEL";
   }

@@ -439,32 +439,16 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
 
 Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_lock)
     : on_lock_(std::move(on_lock)) {
-  // These writes do nothing if they find nothing. Applications send them as readily as reads.
-  constexpr Bytes kProbes =
-      " blmpop blpop brpop bzmpop bzpopmax bzpopmin expire expireat getex hexpire hexpireat hgetex"
-      " hpersist hpexpire hpexpireat lmpop lpop persist pexpire pexpireat rpop spop xreadgroup "
-      "zmpop"
-      " zpopmax zpopmin ";
-  for (std::uint32_t id = 0; id < registry.id_count(); ++id) {
-    const commands::CommandSpec& spec = registry.by_id(id);
-    forms_.push_back(form_of(spec));
-    keeps_expired_.push_back(
-        kProbes.contains(" " + std::string(spec.name) + " ") ||
-        (!has(spec.flags, commands::Flag::write | commands::Flag::runs_queue) &&
-         spec.group != commands::Group::scripting));
-  }
+  for (std::uint32_t id = 0; id < registry.id_count(); ++id)
+    forms_.push_back(form_of(registry.by_id(id)));
 }
 
 Result<> Rules::run(Call& call, std::size_t id) const {
   const Form form = forms_[id];
   if (&call.session == unlogged_) return run_unlogged(call, form);
-  commands::Context& context = call.db.context();
-  context.keeps_expired = keeps_expired_[id] != 0;
-  Result<> result = form == nullptr || !call.effects().wanted() || call.session.imports_slots
-                        ? call.spec.run(call)
-                        : form(call, *this);
-  context.keeps_expired = false;
-  return result;
+  return form == nullptr || !call.effects().wanted() || call.session.imports_slots
+             ? call.spec.run(call)
+             : form(call, *this);
 }
 
 Result<> Rules::run_unlogged(Call& call, Form form) const {

@@ -41,8 +41,7 @@ class Rules final : public commands::SiteRules {
   static Result<> add_entry(commands::Call& call, const Rules& rules);
   Result<> run_unlogged(commands::Call& call, Form form) const;
 
-  std::vector<Form> forms_;          // by command id; null if it is logged as on any primary
-  std::vector<char> keeps_expired_;  // by command id
+  std::vector<Form> forms_;  // by command id; null if it is logged as on any primary
   std::function<void(Bytes)> on_lock_;
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
   std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;

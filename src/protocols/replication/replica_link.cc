@@ -183,6 +183,8 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
   }
   primary_ = event.primary;
   trouble_.clear();
+  broken_transfers_ = 0;
+  if (std::exchange(lacks_feature_, false)) useless_pause_ = {};
   hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
   start_attempt(now, "Connecting to the primary {}:{}.", out);
 }
@@ -256,11 +258,20 @@ void ReplicaLink::retry(Instant now, Actions& out, Bytes cause) {
 }
 
 // After a snapshot or a stream that this node could not use.
-void ReplicaLink::retry_later(Instant now, Actions& out) {
-  if (now - std::exchange(last_useless_, now) > 4 * kUselessPauseMax) useless_pause_ = {};
-  next_attempt_ = std::max(next_attempt_, now + useless_pause_);
-  useless_pause_ = std::clamp<Duration>(2 * useless_pause_, kRetryPause, kUselessPauseMax);
-  retry(now, out);
+void ReplicaLink::retry_later(Instant now, Actions& out, bool is_unknown, Bytes cause) {
+  const Duration most = is_unknown ? kUnknownPauseMax : kUselessPauseMax;
+  if (now - std::exchange(last_useless_, now) > 4 * most) useless_pause_ = {};
+  const Duration pause = std::min(useless_pause_, most);
+  next_attempt_ = std::max(next_attempt_, now + pause);
+  useless_pause_ = std::clamp(2 * pause, is_unknown ? kUnknownPauseMin : kRetryPause, most);
+  lacks_feature_ = is_unknown;
+  retry(now, out, cause);
+  if (is_unknown && pause > 0s)
+    say(Level::warning,
+        fmt::format("The primary uses a command or a type that Banyan lacks, so this replica waits "
+                    "{} seconds before it asks for another copy. REPLICAOF {} {} ends the wait.",
+                    pause / 1s, primary_->host, primary_->port),
+        out);
 }
 
 void ReplicaLink::handle(const Connected&, Instant now, Actions& out) {
@@ -325,6 +336,8 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
               "The connection to the primary {} broke during the transfer of its snapshot: {}",
               host_and_port(*primary_), why),
           out);
+      // Valkey ends a transfer at a key that the replica's version could not read.
+      if (event.error.empty() && ++broken_transfers_ >= 3) return retry_later(now, out, false, why);
       break;
     case State::loading_snapshot:
       // The snapshot is complete: finish loading it, then continue from its position. Starting
@@ -377,11 +390,12 @@ void ReplicaLink::handle(const SnapshotReceived& event, Instant now, Actions& ou
 void ReplicaLink::handle(const SnapshotFailed& event, Instant now, Actions& out) {
   if (!has_snapshot() || event.number != snapshot_number_) return;
   say(Level::warning,
-      fmt::format("Cannot store the snapshot of the primary {}: {}", host_and_port(*primary_),
+      fmt::format("Cannot {} the snapshot of the primary {}: {}",
+                  event.is_unknown ? "load" : "store", host_and_port(*primary_),
                   printable(event.error)),
       out);
   load_error_ = printable(event.error);
-  retry_later(now, out);
+  retry_later(now, out, event.is_unknown);
 }
 
 void ReplicaLink::handle(const OldDataDropped&, Instant now, Actions& out) {
@@ -430,6 +444,8 @@ void ReplicaLink::begin_streaming(Instant now, Actions& out) {
   state_ = State::streaming;
   last_io_ = now;
   down_since_.reset();
+  lacks_feature_ = false;
+  broken_transfers_ = 0;
   safekeeping_.on_in_step();
   trouble_.clear();
   load_error_.clear();
@@ -471,7 +487,7 @@ void ReplicaLink::handle(const WriteFailed& event, Instant now, Actions& out) {
                   "copy, and is not promoted, until it has loaded a new snapshot.",
                   fault_),
       out);
-  retry_later(now, out);
+  retry_later(now, out, event.is_unknown);
 }
 
 void ReplicaLink::handle(const StreamFsynced& event, Instant now, Actions& out) {

@@ -68,6 +68,7 @@ struct SnapshotReceived {
 struct SnapshotFailed {  // it could not be stored
   std::uint64_t number = 0;
   std::string error;
+  bool is_unknown = false;  // it has a type or a record that Banyan lacks
 };
 struct OldDataDropped {};  // no room for both: the old data goes before the new is complete
 struct SnapshotLoaded {
@@ -80,7 +81,8 @@ struct StreamApplied {
 };
 struct WriteFailed {
   std::string what;
-  bool is_torn = false;  // a part of its transaction has taken effect
+  bool is_torn = false;     // a part of its transaction has taken effect
+  bool is_unknown = false;  // Banyan lacks its command, its option or its type
 };
 struct StreamFsynced {
   std::int64_t offset = 0;
@@ -187,6 +189,8 @@ class ReplicaLink {
   static constexpr Duration kRetryPause = 1s;
   // Each snapshot costs the primary much. While they are of no use, the pause between them doubles.
   static constexpr Duration kUselessPauseMax = 30s;
+  // What Banyan lacks does not go away by itself, so the pauses after that are much longer.
+  static constexpr Duration kUnknownPauseMin = 15s, kUnknownPauseMax = 300s;
   static constexpr Duration kAckPeriod = 1s;
 
   explicit ReplicaLink(Settings settings) : settings_(std::move(settings)) {}
@@ -211,6 +215,8 @@ class ReplicaLink {
   const std::string& fault() const { return fault_; }            // empty: none
   bool is_torn() const { return is_torn_; }                      // the data are of no position
   const std::string& load_error() const { return load_error_; }  // of the last snapshot
+  // Whether the last failure was a command or a type that Banyan lacks.
+  bool lacks_feature() const { return lacks_feature_; }
   const LinkTrouble& trouble() const { return trouble_; }
   bool has_unsynced() const;  // the disk has not reported all that took effect
   Instant last_io() const { return last_io_; }
@@ -241,7 +247,7 @@ class ReplicaLink {
   void start_attempt(Instant now, Bytes headline, link::Actions& out);
   void leave(Instant now, link::Actions& out);
   void retry(Instant now, link::Actions& out, Bytes cause = {});
-  void retry_later(Instant now, link::Actions& out);
+  void retry_later(Instant now, link::Actions& out, bool is_unknown = false, Bytes cause = {});
   void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
   State step_after(State step) const;
   void send_step(State step, Instant now, link::Actions& out) const;
@@ -272,6 +278,8 @@ class ReplicaLink {
   std::string fault_, load_error_;
   std::string psync_refusal_;  // the reply after which this attempt has sent SYNC
   bool is_torn_ = false;
+  bool lacks_feature_ = false;
+  int broken_transfers_ = 0;  // that the primary has ended, since the stream last began
   Duration useless_pause_{};
   Instant last_useless_{};
   bool has_socket_ = false;

@@ -3,8 +3,10 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include "base/number.h"
+#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/plain_bytes.h"
 
 namespace banyan::scripts {
@@ -113,9 +115,9 @@ void JsonEncoder::array(int length) {
 
 void JsonEncoder::object() {
   text_.add('{');
-  lua_pushnil(lua_);
-  for (bool is_first = true; lua_next(lua_, -2) != 0; is_first = false) {
-    if (!is_first) text_.add(',');
+  bool is_first = true;
+  visit_for_encoding(lua_, [&] {
+    if (!std::exchange(is_first, false)) text_.add(',');
     if (const int type = lua_type(lua_, -2); type == LUA_TNUMBER) {
       text_.add('"');
       number(lua_tonumber(lua_, -2));
@@ -127,8 +129,7 @@ void JsonEncoder::object() {
     }
     text_.add(':');
     value();
-    lua_pop(lua_, 1);
-  }
+  });
   text_.add('}');
 }
 
