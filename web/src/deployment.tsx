@@ -92,7 +92,9 @@ function Differences({ described, last }: { described: Described; last: Job | un
 function Output({ job }: { job: Job | undefined }) {
   const isAllowed = may(useContext(Session).user, "operate");
   const ask = () => post<{ lines: string[] }>("/api/jobs/output", { job: job!.number });
-  const { reply, error } = useReply(isAllowed && job ? ask : null, [job?.number, job?.text]);
+  // A job may end with the text of its last step, although it has printed more since then.
+  const changes = [job?.number, job?.text, job?.state];
+  const { reply, error } = useReply(isAllowed && job ? ask : null, changes);
   return (
     <section class="panel rollout" aria-label="Progress">
       <header>
