@@ -71,12 +71,12 @@ Result<NextStep> grow_claim(Scene& scene, const deploy::Seen& member, const Obje
 // not allow expansion.
 Result<NextStep> keep_volumes(Scene& scene) {
   TRY_DO(remove_released_claims(scene));
+  Result<NextStep> first = NextStep();
   for (const Set& set : scene.sets)
     if (const std::string member = scene.resource.name_of(set) + "-0";
         set.members == 1 && !set.is_of_sentinels && is_losing_volume(scene.inventory, member) &&
         scene.inventory.find(kPod, member) != nullptr)
-      return NextStep(Step{Step::Kind::blocked, lone_volume_warning(member)});
-  Result<NextStep> first = NextStep();
+      first = NextStep(Step{Step::Kind::blocked, lone_volume_warning(member)});
   for (const deploy::Seen& member : scene.view.members) {
     const Object* const claim = scene.inventory.find(kClaim, claim_of(member.name));
     if (claim == nullptr || is_deleted(*claim) || !member.is_wanted) continue;
