@@ -58,7 +58,7 @@ void TargetSearch::take(Result<Replies> replies) {
   const auto keys = replies ? walk_->take(*replies) : std::unexpected(replies.error());
   if (!keys && is_refused) {
     if (job.is_for_strays)
-      owner_.on_notice(
+      owner_.on_difference(
           "if the source creates a key that only the target has now, the two may differ: " +
           keys.error().describe());
     else if (!job.on_others)
@@ -84,7 +84,7 @@ void TargetSearch::take(Result<Replies> replies) {
   }
   const bool gives_up = job.is_for_strays && owner_.strays().is_full();
   if (gives_up)
-    owner_.on_notice(fmt::format(
+    owner_.on_difference(fmt::format(
         "the target has more than {} keys that the source lacks; if the source creates one of the "
         "others, the two may differ",
         StrayKeys::kMax));

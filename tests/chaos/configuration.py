@@ -194,6 +194,7 @@ def relay(deployment: Deployment, site: Site, group: Group) -> list[str]:
     elif deployment.is_sharded and not deployment.has_relay_per_group:
         words = [site_url(deployment, site), *words[1:], "--slots", str(deployment.slots.count)]
     if deployment.relay_target:
+        flush = [] if deployment.plan.has("relay-onto-old-keys") else ["--flush"]
         return [words[0], url(deployment, [deployment.relay_target]), *words[1:],
-                "--name", group.name, *([] if deployment.plan.has("relay-onto-old-keys") else ["--flush"])]
+                "--name", group.name, *flush]
     return [words[0], "changes.json", *words[1:], "--values"]

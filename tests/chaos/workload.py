@@ -63,7 +63,7 @@ class Workload:
         return account.tag, account.key
 
     def leave_old_keys(self) -> None:
-        """Gives the relay's target another value of each key that the clients are going to create."""
+        """Gives the relay's target another value of each key that the clients will create."""
         assert self.deployment.relay_target
         for account in self.all_accounts():
             self.deployment.relay_target.call(*account.data.write(self.place_of(account)[1], "old"))

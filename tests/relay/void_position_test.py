@@ -57,7 +57,8 @@ def test_a_relay_stops_while_another_copies_in_the_opposite_direction(nodes: Nod
     with Relay(nodes, url_of(main), url_of(standby), "--metrics", str(port)):
         wait_copied(main, standby)
         with Relay(nodes, url_of(standby), url_of(main)):
-            wait_until(lambda: "copying from the target to the source" in health(port)[1], "it stops")
+            wait_until(lambda: "copying from the target to the source" in health(port)[1],
+                       "it stops")
             standby.call("INCR", "balance")
             wait_equal(standby, main)
             assert health(port)[0] == 503 and standby.call("GET", "balance") == b"1"
@@ -75,7 +76,8 @@ def test_relays_may_copy_different_keys_in_opposite_directions(nodes: Nodes):
 
 def test_a_relay_in_a_chain_resumes(nodes: Nodes):
     first, second, third = start(nodes), start(nodes), start(nodes)
-    with Relay(nodes, url_of(first), url_of(second)), Relay(nodes, url_of(second), url_of(third)) as relay:
+    with Relay(nodes, url_of(first), url_of(second)), \
+            Relay(nodes, url_of(second), url_of(third)) as relay:
         wait_copied(first, third)
         assert relay.stop() == 0
         first.call("INCR", "count")
@@ -87,17 +89,19 @@ def test_a_relay_in_a_chain_resumes(nodes: Nodes):
 
 def test_a_key_that_only_the_target_has_is_not_built_upon(nodes: Nodes):
     source, target = start(nodes), start(nodes)
-    old = [("SET", "n", 5), ("RPUSH", "jobs", "done"), ("SET", "owner", "ann"), ("SADD", "tags", "x"),
-           ("HSET", "cart", "a", 1), ("RPUSH", "moved", "done"), ("SET", "late", 7), ("SET", "kept", 1),
-           ("SET", "copy", 1), ("SET", "renamed", 1), ("SET", "second", 1)]
+    old = [("SET", "n", 5), ("RPUSH", "jobs", "done"), ("SET", "owner", "ann"),
+           ("SADD", "tags", "x"), ("HSET", "cart", "a", 1), ("RPUSH", "moved", "done"),
+           ("SET", "late", 7), ("SET", "kept", 1), ("SET", "copy", 1), ("SET", "renamed", 1),
+           ("SET", "second", 1)]
     target.client().pipeline(old + [("SELECT", 2), ("SET", "n", 5)])
     with Relay(nodes, url_of(source), url_of(target)) as relay:
         wait_copied(source, target)
         source.client().pipeline([
-            ("INCR", "n"), ("RPUSH", "jobs", "a", "b"), ("SETNX", "owner", "bob"), ("SADD", "new", "y"),
-            ("SUNIONSTORE", "union", "new", "tags"), ("HSET", "cart", "b", 2),
-            ("LMOVE", "jobs", "moved", "LEFT", "LEFT"), ("COPY", "n", "copy"), ("MSETNX", "first", 2, "second", 2),
-            ("RENAMENX", "first", "renamed"), ("SELECT", 2), ("INCR", "n")])
+            ("INCR", "n"), ("RPUSH", "jobs", "a", "b"), ("SETNX", "owner", "bob"),
+            ("SADD", "new", "y"), ("SUNIONSTORE", "union", "new", "tags"), ("HSET", "cart", "b", 2),
+            ("LMOVE", "jobs", "moved", "LEFT", "LEFT"), ("COPY", "n", "copy"),
+            ("MSETNX", "first", 2, "second", 2), ("RENAMENX", "first", "renamed"),
+            ("SELECT", 2), ("INCR", "n")])
         wait_equal(source, target, but=(b"tags", b"late", b"kept"))
         assert relay.stop() == 0
         source.call("INCR", "late")
@@ -116,3 +120,13 @@ def test_the_first_copy_to_an_empty_target_searches_nothing(nodes: Nodes):
         wait_copied(source, target)
     assert "cmdstat_scan" not in target.info("commandstats")
     assert "cmdstat_dump" not in source.info("commandstats")
+
+
+def test_a_relay_that_may_not_list_the_keys_of_the_target_is_not_healthy(nodes: Nodes):
+    source, target, port = start(nodes), start(nodes), free_port()
+    target.call("SET", "n", 100)
+    target.call("ACL", "SETUSER", "default", "-scan")
+    with Relay(nodes, url_of(source), url_of(target), "--metrics", str(port)):
+        wait_copied(source, target)
+        wait_until(lambda: "the two may differ" in health(port)[1], "it says so")
+        assert health(port)[0] == 503
