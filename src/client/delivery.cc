@@ -7,39 +7,51 @@
 
 namespace banyan::client {
 
-Delivery::Delivery(const std::string& site, const Words& keys)
-    : question_{"ACTIVE", "HOMES", site} {
-  question_.insert(question_.end(), keys.begin(), keys.end());
+void Delivery::add(Place sender, Bytes key) {
+  Words& question = senders_[sender].question;
+  if (question.empty()) question = {"ACTIVE", "HOMES", receiver_};
+  question.emplace_back(key);
 }
 
-void Delivery::ask(TopologyOwner& owner, Server& local_primary) {
-  if (std::exchange(is_asking_, true)) return;
-  owner.ask(local_primary, {question_},
-            [self = shared_from_this(), &owner, &local_primary](const auto& answers) {
-              self->is_asking_ = false;
-              if (answers)
-                self->on_reply(local_primary, answers->front());
-              else
-                self->error_ = answers.error().describe();
-              if (self->is_complete_) owner.on_route_available();
-            });
+bool Delivery::ask(TopologyOwner& owner, const GroupTable& groups) {
+  bool is_complete = true;
+  for (auto& [place, sender] : senders_) {
+    Server* const primary = groups.at(place).primary;
+    if (sender.is_complete || (place != 0 && (primary == nullptr || primary->is_backing_off())))
+      continue;
+    is_complete = false;
+    if (primary == nullptr || std::exchange(sender.is_asking, true)) continue;
+    owner.ask(*primary, {sender.question},
+              [self = shared_from_this(), &owner, at = place, primary](const auto& answers) {
+                self->on_reply(at, *primary, answers);
+                if (self->senders_[at].is_complete) owner.on_route_available();
+              });
+  }
+  return is_complete;
 }
 
-void Delivery::on_reply(const Server& from, const resp::Value& reply) {
-  error_ = reply.is_error() ? reply.text : "";
-  is_complete_ = error_.starts_with("ERR wrong number of arguments");
-  if (reply.items.size() != 2) return;
-  const std::int64_t needed = reply.items[0].integer, reached = reply.items[1].integer;
+void Delivery::on_reply(Place place, const Server& from,
+                        const Result<std::vector<resp::Value>>& answers) {
+  Sender& sender = senders_[place];
+  sender.is_asking = false;
+  if (!answers || answers->front().items.size() != 2) {
+    error_ = answers ? answers->front().text : answers.error().describe();
+    sender.is_complete = place != 0 || error_.starts_with("ERR wrong number of arguments");
+    return;
+  }
+  error_.clear();
+  const std::int64_t needed = answers->front().items[0].integer;
   // After a failover, the offset of an earlier reply means nothing.
-  needed_ = std::exchange(primary_, &from) == &from ? std::min(needed_, needed) : needed;
-  is_complete_ = reached >= needed_;
+  const bool is_same_log = std::exchange(sender.primary, &from) == &from;
+  sender.needed = is_same_log ? std::min(sender.needed, needed) : needed;
+  sender.is_complete = answers->front().items[1].integer >= sender.needed;
 }
 
 std::string Delivery::reason_to_wait() const {
   return fmt::format(
-      "the command also has keys without a home, and {} has not received the earlier writes of "
-      "the local site{}{}",
-      site(), error_.empty() ? "" : ": ", error_);
+      "the command also has keys that are written at another site, and {} has not received the "
+      "earlier writes to them{}{}",
+      receiver_, error_.empty() ? "" : ": ", error_);
 }
 
 }  // namespace banyan::client

@@ -1,43 +1,49 @@
-// Delivery: waits until another site has received the earlier writes of the local site.
+// Delivery: waits until one site has received the writes that other sites have made so far.
 //
-// A command that runs at the home of one of its keys may have keys without a home too. Those are
-// written at the local site, so the command would overtake the writes that are still on their way.
+// A command that runs at the home of one of its keys may have keys that are written elsewhere. It
+// would overtake the writes to them that are still on their way, and later commands would overtake
+// its own writes to them.
 //
-// How it works  The local primary is asked with ACTIVE HOMES, over the connection that carries the
-//               writes. The first reply gives the offset that the other site has to reach, and each
-//               reply gives the offset that it has reached.
-// Invariants    At most one question is outstanding.
+// How it works  The primary of each sending site is asked with ACTIVE HOMES, over the connection
+//               that carries the writes. The first reply gives the offset that the receiving site
+//               has to reach, and each reply gives the offset that it has reached.
+// Invariants    At most one question to each site is outstanding.
 // Threads       Only the event loop's thread.
-// Failure       While the question fails, the wait goes on. A server of an earlier version does not
-//               know the question, and with such a server the wait ends at once.
+// Failure       While the local site fails to answer, the wait goes on. It ends for another site
+//               that fails, and for a server of an earlier version, which does not know the question.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
+#include "client/group_table.h"
 #include "client/topology_owner.h"
 
 namespace banyan::client {
 
 class Delivery : public std::enable_shared_from_this<Delivery> {
  public:
-  // `keys` are those that have no home.
-  Delivery(const std::string& site, const Words& keys);
+  explicit Delivery(std::string receiver) : receiver_(std::move(receiver)) {}
 
-  const std::string& site() const { return question_[2]; }
-  bool is_complete() const { return is_complete_; }
-  // Does nothing while a question is outstanding. The owner's on_route_available() is called when
-  // the delivery is complete.
-  void ask(TopologyOwner& owner, Server& local_primary);
+  const std::string& receiver() const { return receiver_; }
+  void add(Place sender, Bytes key);
+  // Returns true if all writes have arrived. Otherwise it asks again, and the owner's
+  // on_route_available() is called when those of a site have.
+  bool ask(TopologyOwner& owner, const GroupTable& groups);
   std::string reason_to_wait() const;
 
  private:
-  void on_reply(const Server& from, const resp::Value& reply);
+  struct Sender {
+    Words question;
+    const Server* primary = nullptr;  // the server to whose log `needed` refers
+    std::int64_t needed = 0;
+    bool is_asking = false, is_complete = false;
+  };
+  void on_reply(Place place, const Server& from, const Result<std::vector<resp::Value>>& answers);
 
-  Words question_;
-  const Server* primary_ = nullptr;  // the server to whose log `needed_` refers
-  std::int64_t needed_ = 0;
-  bool is_asking_ = false, is_complete_ = false;
+  const std::string receiver_;
+  std::map<Place, Sender> senders_;
   std::string error_;
 };
 

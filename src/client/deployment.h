@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "client/ejections.h"
-#include "client/known_topology.h"
 #include "client/link.h"
+#include "topology/known_topology.h"
 #include "topology/placement.h"
 
 namespace banyan::client {
+
+using topology::KnownTopology;
 
 struct Origin {
   std::vector<Address> servers;

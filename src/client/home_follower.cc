@@ -5,9 +5,12 @@
 
 #include "base/glob.h"
 #include "client/command_facts.h"
+#include "client/delivery.h"
 #include "resp/request_parser.h"
 
 namespace banyan::client {
+
+constexpr Duration kDeliveryPause = 10ms;
 
 void HomeFollower::poll() {
   constexpr Duration kPollPeriod = 1s;
@@ -75,6 +78,10 @@ std::vector<HomeFollower::Key> HomeFollower::keys_in(Bytes commands) const {
     commands.remove_prefix(parser.consumed());
     const CommandFacts* const facts = words.empty() ? nullptr : find_command(words);
     if (facts != nullptr && has_right_arity(*facts, words.size())) find_keys(*facts, words, keys);
+    // The pattern of SORT stands for keys that no argument names.
+    if (!keys.empty() && facts->name.starts_with("sort"))
+      for (std::size_t i = 3; i < words.size(); ++i)
+        if (words[i].contains('*')) keys.push_back(i);
     for (const std::size_t key : keys) {
       const auto home = std::ranges::find_if(
           homes, [&](const Home& each) { return glob_match(each.pattern, words[key]); });
@@ -85,36 +92,72 @@ std::vector<HomeFollower::Key> HomeFollower::keys_in(Bytes commands) const {
   return found;
 }
 
-HomeFollower::Route HomeFollower::route_to(Place place, const std::vector<Key>& keys) {
-  Route route{place};
-  for (const Key& key : keys)
-    if (place != 0 && !key.home) route.other_keys.emplace_back(key.name);
-  return route;
-}
-
-std::optional<HomeFollower::Route> HomeFollower::route_of(Bytes commands) {
-  if (homes_ && homes_->empty()) return Route{};
-  const std::vector<Key> keys = keys_in(commands);
+bool HomeFollower::route(Request& request, ParkedRequests& parked) {
+  constexpr Duration kPause = 200ms;
+  if (request.only != nullptr) return true;
+  if (homes_ && homes_->empty()) return send_to(0, {}, request, parked);
+  const std::vector<Key> keys = keys_in(request.command.bytes);
   if (!homes_ && !keys.empty()) {
     alarm_.ring_by(loop_.now());
-    return std::nullopt;
+    request.command.place = 0;
+    request.delay().last_error = "the local site has not answered ACTIVE HOMES";
+    parked.park(request, kPause);
+    return false;
   }
   const auto first =
       std::ranges::find_if(keys, [](const Key& key) { return key.home.has_value(); });
-  return route_to(first == keys.end() ? 0 : first->home.value_or(0), keys);
+  return send_to(first == keys.end() ? 0 : first->home.value_or(0), keys, request, parked);
 }
 
-HomeFollower::Route HomeFollower::route_at(Place place, Bytes commands) const {
-  return place == 0 ? Route{} : route_to(place, keys_in(commands));
+bool HomeFollower::route_to(const Server& server, Request& request, ParkedRequests& parked) {
+  const auto place = static_cast<Place>(groups_.index_of(server.group));
+  return send_to(place, keys_in(request.command.bytes), request, parked);
 }
 
-bool HomeFollower::is_delivered(const Route& route, std::shared_ptr<Delivery>& delivery) {
-  const std::string& site = deployment_.origins[route.place].site;
-  if (delivery == nullptr || delivery->site() != site)
-    delivery = std::make_shared<Delivery>(site, route.other_keys);
-  if (delivery->is_complete()) return true;
-  if (Server* const primary = groups_.at(0).primary) delivery->ask(owner_, *primary);
+bool HomeFollower::send_to(Place place, const std::vector<Key>& keys, Request& request,
+                           ParkedRequests& parked) {
+  // A single write with a key of another home is refused there, so it need not wait for that key.
+  const Command& command = request.command;
+  const bool may_read_homes = command.is_readonly || command.is_transaction || command.runs_script;
+  const auto is_foreign = [&](const Key& key) {
+    return key.home ? *key.home != place && may_read_homes : place != 0;
+  };
+  request.command.place = place;
+  request.spans_sites = std::ranges::any_of(keys, is_foreign);
+  if (parked.would_overtake(request)) {
+    parked.park(request, 0us);
+    return false;
+  }
+  if (!request.spans_sites) return true;
+  std::shared_ptr<Delivery>& delivery = request.delay().delivery;
+  if (delivery == nullptr || delivery->receiver() != name_of(place)) {
+    delivery = std::make_shared<Delivery>(name_of(place));
+    for (const Key& key : keys)
+      if (is_foreign(key)) delivery->add(key.home.value_or(0), key.name);
+  }
+  if (delivery->ask(owner_, groups_)) return true;
+  request.delay().last_error = delivery->reason_to_wait();
+  parked.park(request, kDeliveryPause);
   return false;
+}
+
+// The command has run, so its reply is not given up for sites that are disconnected.
+bool HomeFollower::holds_reply(Request& request, Bytes reply, ParkedRequests& parked) {
+  constexpr Duration kHoldMax = 3s;
+  Request::Delay& delay = request.delay();
+  if (delay.held_reply.empty()) {
+    const auto place = static_cast<Place>(groups_.index_of(request.server->group));
+    if (place == 0 || place >= groups_.size() || request.command.is_readonly) return false;
+    delay.delivery = std::make_shared<Delivery>(local_name_);
+    for (const Key& key : keys_in(request.command.bytes))
+      if (!key.home) delay.delivery->add(place, key.name);
+    delay.held_reply = reply;
+    delay.held_until = loop_.now() + std::min(kHoldMax, (request.deadline - loop_.now()) / 2);
+    delay.may_have_run = true;
+  }
+  if (loop_.now() >= delay.held_until || delay.delivery->ask(owner_, groups_)) return false;
+  parked.park(request, kDeliveryPause);
+  return true;
 }
 
 // The error is "HOMESITE key is written at site". For a script, more text follows the site name.

@@ -4,8 +4,8 @@
 //              write it.
 // How it works The local primary is asked for the homes once a second, and whenever a site refuses
 //              a write. A command goes to the home of the first of its keys that has a home, and
-//              otherwise to the local site. If it goes to another site with keys that have
-//              no home, it first waits for the writes of the local site (see delivery.h).
+//              otherwise to the local site. A command whose other keys are written elsewhere waits
+//              for those writes, and its reply waits for its own (see delivery.h).
 // Threads      Only the event loop's thread.
 // Failure      Commands with keys wait for the first reply about the homes. If that reply is an
 //              error, they fail with it.
@@ -15,8 +15,8 @@
 #include <optional>
 
 #include "client/alarm.h"
-#include "client/delivery.h"
 #include "client/group_table.h"
+#include "client/parked_requests.h"
 #include "client/topology_owner.h"
 
 namespace banyan::client {
@@ -28,18 +28,13 @@ class HomeFollower {
       : loop_(loop), deployment_(deployment), groups_(groups), owner_(owner) {}
 
   void poll();
-  // `commands` are the commands of one request. Returns nullopt if they have to wait until the
-  // homes are known.
-  struct Route {
-    Place place = 0;
-    Words other_keys = {};  // if the place is another site, the keys that have no home
-  };
-  std::optional<Route> route_of(Bytes commands);
-  // Works like route_of() for commands that must run at `place`.
-  Route route_at(Place place, Bytes commands) const;
-  // Returns whether the site of the route has the earlier writes to its other keys. If not, it asks
-  // again. `delivery` keeps the state between the calls for one request.
-  bool is_delivered(const Route& route, std::shared_ptr<Delivery>& delivery);
+  // Sets the place of the request. If the request has to wait, parks it and returns false.
+  bool route(Request& request, ParkedRequests& parked);
+  // Works like route() for a request whose session is already connected to `server`.
+  bool route_to(const Server& server, Request& request, ParkedRequests& parked);
+  // For a request that spans sites. Returns true if it has been parked with its reply, until the
+  // local site has its writes. Call it again whenever the request is due.
+  bool holds_reply(Request& request, Bytes reply, ParkedRequests& parked);
   // Called when a site has refused these commands with HOMESITE. Returns whether another site will
   // accept them once all sites agree on the homes.
   bool on_refused(Bytes commands, Bytes error);
@@ -56,7 +51,10 @@ class HomeFollower {
     std::optional<Place> home;
   };
   std::vector<Key> keys_in(Bytes commands) const;
-  static Route route_to(Place place, const std::vector<Key>& keys);
+  const std::string& name_of(Place place) const {
+    return place == 0 ? local_name_ : deployment_.origins[place].site;
+  }
+  bool send_to(Place place, const std::vector<Key>& keys, Request& request, ParkedRequests& parked);
   void take(const Server& from, const resp::Value& reply);
   void close_if_unreachable(Server& server);
 

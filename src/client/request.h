@@ -137,6 +137,9 @@ struct alignas(64) Request final : RawRequest {
     std::string last_error = {};
     std::uint64_t map_version = 0;  // the map version used to send it, if `checks_map` is set
     std::shared_ptr<Delivery> delivery = {};  // set if `spans_sites` is
+    // The reply, while the local site has not received what the command wrote at another.
+    std::string held_reply = {};
+    Instant held_until{};
   };
   Delay& delay() {
     is_delayed_ = true;
@@ -169,7 +172,7 @@ struct alignas(64) Request final : RawRequest {
   Instant deadline{};
   bool reads_replica = false;  // it goes to a cluster replica, which requires READONLY
   bool checks_map = false;     // it is a checked command; see slot_leases.h
-  bool spans_sites = false;    // it goes to a home, and has other keys too; see delivery.h
+  bool spans_sites = false;    // it has keys that another site writes; see delivery.h
   bool is_parked = false;
   bool has_lease = false;  // it has leased `link`, and returns it when it ends
   bool was_sent_before = false, is_on_detour = false;  // see detours.h

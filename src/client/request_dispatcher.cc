@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
 // A new primary answers CLUSTERDOWN until the others have heard of it, and then serves at once.
 constexpr Duration kLongestClusterPause = 40ms;
-constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms, kDeliveryPause = 10ms;
+constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
 constexpr unsigned kRedirectionsAtOnce = 5;
 constexpr unsigned kLossesMax = 4, kIsolatedMax = 16;
 constexpr Duration kUnrelatedLoss = 2s;  // losses further apart than this are unrelated
@@ -53,7 +53,6 @@ RequestDispatcher::RequestDispatcher(const World& world)
       tracker_(world.tracker),
       events_(world.events),
       servers_(world.servers),
-      groups_(world.groups),
       discovery_(world.discovery),
       traffic_(world.traffic),
       ring_(world.ring),
@@ -111,7 +110,7 @@ void RequestDispatcher::dispatch(Request& request) {
       !request.answer->renew(request.command.bytes)) [[unlikely]]
     return parked_.reject(request, Error(Errc::timed_out, request.delay().last_error));
   if (parked_.would_overtake(request)) return parked_.park(request, 0us);
-  if (discovery_.homes() != nullptr && !find_home(request)) return;
+  if (discovery_.homes() != nullptr && !discovery_.homes()->route(request, parked_)) return;
   Server* const server = find_server(request);
   if (server == nullptr) return;
   if (request.is_delayed() && request.delay().losses > 0) [[unlikely]] {
@@ -156,44 +155,16 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
     return parked_.reject(request, Error(Errc::closed, "the connection of this session has ended"));
   if (session.link == nullptr) {
     request.command.place = session.place;
-    if (discovery_.homes() != nullptr && !find_home(request)) return;
+    if (discovery_.homes() != nullptr && !discovery_.homes()->route(request, parked_)) return;
     Server* const server = find_server(request);
     if (server == nullptr) return;
     sessions_.connect(request.command.session, *server);
-  } else if (const HomeFollower* const homes = discovery_.homes()) {
-    const auto site = static_cast<Place>(groups_.index_of(session.server->group));
-    if (!take_route(request, homes->route_at(site, request.command.bytes))) return;
+  } else if (HomeFollower* const homes = discovery_.homes()) {
+    if (!homes->route_to(*session.server, request, parked_)) return;
   }
   if (session.server->is_silent) return parked_.park(request, kFirstPause);
   hand_over(request, *session.server, session.link);
   session.link->flush();
-}
-
-// Sets the place of the request. If it has to wait, parks it and returns false.
-bool RequestDispatcher::find_home(Request& request) {
-  if (request.only != nullptr) return true;
-  const auto route = discovery_.homes()->route_of(request.command.bytes);
-  if (route) return take_route(request, *route);
-  request.command.place = 0;
-  request.delay().last_error = "the local site has not answered ACTIVE HOMES";
-  parked_.park(request, kLongestPause);
-  return false;
-}
-
-bool RequestDispatcher::take_route(Request& request, const HomeFollower::Route& route) {
-  request.command.place = route.place;
-  request.spans_sites = !route.other_keys.empty();
-  if (parked_.would_overtake(request)) {
-    parked_.park(request, 0us);
-    return false;
-  }
-  if (!request.spans_sites) [[likely]]
-    return true;
-  Request::Delay& delay = request.delay();
-  if (discovery_.homes()->is_delivered(route, delay.delivery)) return true;
-  delay.last_error = delay.delivery->reason_to_wait();
-  parked_.park(request, kDeliveryPause);
-  return false;
 }
 
 // If no server can take the request at present, parks it and returns null.
@@ -232,6 +203,7 @@ void RequestDispatcher::hand_over(Request& request, Server& server, Link* link) 
   request.checks_map = slot_map != nullptr && slot_map->prepare_check(request, server);
   if (request.only == nullptr) traffic_.count_request(request);
   detours_.on_send(request);
+  if (request.spans_sites) detours_.include(request);  // later commands to any site wait for it
   if (link != nullptr)
     link->send(request);
   else
@@ -243,6 +215,8 @@ void RequestDispatcher::run_parked() {
   parked_.take_due([this](Request& request) {
     if (request.answer == nullptr)
       release(request);
+    else if (!request.delay().held_reply.empty())
+      pass_on(request, std::string(request.delay().held_reply));
     else if (request.delay().rejection)
       end(request, Failure(*request.delay().rejection));
     else
@@ -301,10 +275,15 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
   if (request.command.as_of == Instant::max() && choice_.has_missed_write(request, server))
       [[unlikely]]
     return parked_.park(request, 0us);
+  pass_on(request, replies);
+  if (is_untracked) tracker_.forget_all();
+}
+
+void RequestDispatcher::pass_on(Request& request, Bytes replies) {
+  if (request.spans_sites && discovery_.homes()->holds_reply(request, replies, parked_)) return;
   Answer& answer = *request.answer;
   release(request);
   answer.on_reply(replies);
-  if (is_untracked) tracker_.forget_all();
 }
 
 // Handles an error reply. Returns true if the request has been sent again or parked.

@@ -88,8 +88,6 @@ class RequestDispatcher final : private RequestOwner {
   void dispatch(Request& request);
   void dispatch_after_loss(Request& request, Server& server);
   void dispatch_in_session(Request& request);
-  bool find_home(Request& request);
-  bool take_route(Request& request, const HomeFollower::Route& route);
   Server* find_server(Request& request);
   void hand_over(Request& request, Server& server, Link* link);
   void hand_over_alone(Request& request, Server& server);
@@ -97,6 +95,7 @@ class RequestDispatcher final : private RequestOwner {
   void run_parked();
 
   void on_replies(Request& request, Bytes replies) override;
+  void pass_on(Request& request, Bytes replies);
   bool react(Request& request, Server& from, Bytes error);
   bool redirect(Request& request, const Server& from, Bytes error);
 
@@ -111,7 +110,6 @@ class RequestDispatcher final : private RequestOwner {
   const TrackerFeed& tracker_;
   const ServerEvents& events_;
   ServerSet& servers_;
-  const GroupTable& groups_;
   Discovery& discovery_;
   TrafficCounter& traffic_;
   GroupRing& ring_;

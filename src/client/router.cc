@@ -1,7 +1,7 @@
 #include "client/router.h"
 
 #include "base/link_error.h"
-#include "client/keyspace_events.h"
+#include "topology/keyspace_events.h"
 
 namespace banyan::client {
 
@@ -48,7 +48,8 @@ Place Router::place_of_channel(Bytes channel) const {
 
 Place Router::place_of_message(Bytes channel, Bytes text) const {
   if (deployment_.slots != 0 && !deployment_.channel_slot)
-    if (const std::optional<Bytes> key = key_of_event(channel, text)) return place_of(*key);
+    if (const std::optional<Bytes> key = topology::key_of_event(channel, text))
+      return place_of(*key);
   return place_of_channel(channel);
 }
 

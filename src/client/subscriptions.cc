@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "client/keyspace_events.h"
+#include "topology/keyspace_events.h"
 
 namespace banyan::client {
 
@@ -11,7 +11,7 @@ std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way
   using Way = Subscriber::Way;
   if (router.has_one_group() || (router.is_cluster() && way != Way::shard)) return {kAnywhere};
   const bool comes_from_all =
-      way == Way::pattern || (way == Way::channel && is_event_channel(name));
+      way == Way::pattern || (way == Way::channel && topology::is_event_channel(name));
   if (comes_from_all && !router.deployment().has_slots()) return router.all_places();
   return {router.place_of_channel(name)};
 }

@@ -1,5 +1,6 @@
-"""Sends each command and option of the server's table through the proxy, in each topology: alone, in
-a transaction and in a script. It must get the reply of a single server, or a documented refusal."""
+"""Sends each command and option of the server's table through the proxy, in each topology: alone,
+in a transaction and in a script. It must get the reply of a single server, or a documented refusal.
+"""
 import re
 from pathlib import Path
 
@@ -13,8 +14,8 @@ from lib.resp import Client, Reply, encode
 from lib.sites import Sites
 from lib.table_walk import TAG, Examples, fill, is_about_data
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
-SECTION = (DOCS / "compatibility.md").read_text().split("## Through banyan-proxy")[1].split("\n## ")[0]
+PAGE = Path(__file__).resolve().parents[2] / "docs/compatibility.md"
+SECTION = PAGE.read_text().split("## Through banyan-proxy")[1].split("\n## ")[0]
 TAGS = (TAG, b"{u12}")  # Each topology keeps them apart.
 CALL = "return redis.pcall(unpack(ARGV))"
 # Each refusal, with the words in which docs/compatibility.md announces it.
@@ -23,7 +24,8 @@ REFUSALS = {
     "concerns all servers": "commands for all servers cannot be part of a transaction",
     "cannot be part of a transaction through": "are not allowed in a transaction",
     "a position applies to one group": "CLIENT POSITION and READ-AFTER are errors",
-    "non local key|hash to the same slot": "scripts and functions reach only the keys that they declare",
+    "non local key|hash to the same slot":
+        "scripts and functions reach only the keys that they declare",
     "not allowed in cluster mode": "SELECT, MOVE, SWAPDB and COPY to another one are errors",
     "denied in Cluster mode": "a pattern needs a `{tag}`",
     "cluster support disabled": "INFO, CLIENT, CLUSTER and PING are answered by the proxy",
@@ -31,13 +33,15 @@ REFUSALS = {
     "not allowed on an active site": "an active site refuses SWAPDB",
     "TRACKING|[Tt]racking|REDIRECT": "CLIENT TRACKING needs RESP3, and has no REDIRECT",
 }
-REFUSED_BY_NAME = "needs a connection to a server|state of a connection|unknown subcommand|syntax error|client type"
+REFUSED_BY_NAME = ("needs a connection to a server|state of a connection|unknown subcommand|"
+                   "syntax error|client type")
 
 
 def is_documented(command: Command, refusal: str) -> bool:
     if re.search(REFUSED_BY_NAME, refusal):
         return bool(re.search(rf"\b{command.name.upper()}\b", SECTION))
-    return any(re.search(pattern, refusal) and words in SECTION for pattern, words in REFUSALS.items())
+    return any(re.search(pattern, refusal) and words in SECTION
+               for pattern, words in REFUSALS.items())
 
 
 def ways_to_send(words: list[bytes], keys: list[bytes]) -> dict[str, list[tuple]]:
@@ -94,8 +98,9 @@ class Walk:
         else:  # Such a reply describes the server that has sent it.
             is_right = not is_error(ours) or is_error(theirs) or "in progress" in ours.value
         if not is_right:
-            self.wrong.setdefault(command.name, f"{b' '.join(words)!r} {way}: {plain(ours)[:200]} instead "
-                                                f"of {plain(theirs)[:200] if theirs else 'no reply'}")
+            expected = plain(theirs)[:200] if theirs else "no reply"
+            self.wrong.setdefault(command.name, f"{b' '.join(words)!r} {way}: {plain(ours)[:200]} "
+                                                f"instead of {expected}")
 
     def run(self, command: Command) -> None:
         reference = self.clients[self.single]
@@ -105,9 +110,10 @@ class Walk:
         for tags, least, times in (((TAG,), 3, 2), (TAGS, 2, 1)):
             for words in Examples(command, tags, payload).with_each_option(least, times):
                 keys = reference.pipeline([("COMMAND", "GETKEYS", *words)])[0]
-                for way, commands in ways_to_send(words, keys if isinstance(keys, list) else []).items():
-                    # A script sees only the server of the keys that it declares.
-                    reaches_further = not isinstance(keys, list) or any(b"*" in word for word in words)
+                has_keys = isinstance(keys, list)
+                # A script sees only the server of the keys that it declares.
+                reaches_further = not has_keys or any(b"*" in word for word in words)
+                for way, commands in ways_to_send(words, keys if has_keys else []).items():
                     if way == "in a script" and self.is_divided and reaches_further and \
                             is_about_data(command):
                         continue

@@ -184,8 +184,9 @@ def test_a_command_with_keys_of_two_sites_waits_for_the_earlier_writes(nodes: No
         sites.cut()
         for command in [("SET", "cart", "secret"), *commands, ("SET", "lock:a", "later")]:
             client.send(*command)
-        wait_until(lambda: int(ams.info("commandstats")["cmdstat_active|homes"].split(",")[0][6:]) > 5,
-                   "the proxy waits")
+        wait_until(
+            lambda: int(ams.info("commandstats")["cmdstat_active|homes"].split(",")[0][6:]) > 5,
+            "the proxy waits")
         sites.mend()
         replies = [client.answer() for _ in range(len(commands) + 2)]
         sites.wait_equal()
@@ -199,3 +200,27 @@ def test_a_command_that_waits_in_vain_for_its_home_says_why(nodes: Nodes):
     proxy.call("SET", "cart", 1)
     assert "fra has not received the earlier writes" in proxy.error_of("DEL", "lock:a", "cart")
     assert proxy.call("DEL", "lock:a", "untouched") == 0
+
+
+def test_a_command_with_keys_of_two_sites_keeps_its_place_among_the_others(nodes: Nodes):
+    sites = Sites(nodes, one_way_s=0.05, active_home=["far:*", "fra", "near:*", "ams"])
+    # The proxy is close to both sites, so its commands are faster than their writes.
+    ams, fra = sites.nodes
+    client = start_proxy(nodes, url_of(ams), "--site", "fra", url_of(fra),
+                         "--timeout", "20000").client(timeout_s=30)
+    cases = [
+        ([("SET", "near:a", 1), ("MGET", "far:a", "near:a")], [None, b"1"]),
+        ([("SET", "far:b", 2), ("MGET", "near:b", "far:b")], [None, b"2"]),
+        ([("RPUSH", "far:ids", 1), ("SET", "w1", 3), ("SORT_RO", "far:ids", "GET", "w*")], [b"3"]),
+        ([("RPUSH", "far:jobs", "j"), ("LMOVE", "far:jobs", "working", "LEFT", "LEFT"),
+          ("LREM", "working", 1, "j")], 1),
+        ([("MSET", "k", 2, "far:c", 1), ("DEL", "k")], 1)]
+    for is_pipeline in (False, True):
+        for commands, expected in cases:
+            replies = client.pipeline(commands) if is_pipeline else \
+                [client.call(*command) for command in commands]
+            assert replies[-1] == expected, commands
+        sites.wait_equal()
+        assert ams.call("EXISTS", "working", "k") == 0
+        ams.call("FLUSHALL")
+        sites.wait_equal()

@@ -1,4 +1,5 @@
-"""New logins and reloads of a proxy find the servers that it knows, and subscribers hear all of them."""
+"""New logins and reloads of a proxy find the servers that it knows, and subscribers hear all of
+them."""
 import re
 import signal
 
@@ -52,11 +53,10 @@ def test_the_server_of_the_url_may_be_replaced_in_its_sharded_group(nodes: Nodes
     heir.follow(first)
     _, proxy = start_groups(nodes, first, second)
     store_keys(proxy)
-    wait_until(lambda: heir.address.encode() in second.call("HGET", "banyan:slots", "map") and
-               heir.address.encode() in heir.call("HGET", "banyan:slots", "map"), "the map has the heir", 30)
+    wait_until(lambda: all(heir.address.encode() in node.call("HGET", "banyan:slots", "map")
+                           for node in (second, heir)), "the map has the heir", 30)
     store_keys(proxy)
-    wait_until(lambda: b"cmd=" in first.call("CLIENT", "LIST") and heir.call("DBSIZE") == first.call("DBSIZE"),
-               "the heir has the keys")
+    wait_until(lambda: heir.call("DBSIZE") == first.call("DBSIZE"), "the heir has the keys")
     first.kill()
     heir.call("REPLICAOF", "NO", "ONE")
     wait_until(lambda: store_keys(proxy) is None, "the proxy follows the failover", 30)
@@ -111,15 +111,17 @@ def test_subscribers_hear_scripts_and_transactions_of_all_sharded_groups(nodes: 
     listener.pipeline([("SUBSCRIBE", "done"), ("SUBSCRIBE", "end")])
     for key in KEYS:
         assert client.call("EVAL", "return redis.call('PUBLISH', 'done', KEYS[1])", 1, key) == 1
-        assert client.pipeline([("MULTI",), ("SET", key, 1), ("PUBLISH", "done", key), ("EXEC",)])[-1] == \
-            ["OK", 1]
+        transaction = [("MULTI",), ("SET", key, 1), ("PUBLISH", "done", key), ("EXEC",)]
+        assert client.pipeline(transaction)[-1] == ["OK", 1]
         assert client.call("PUBLISH", "done", key) == 1
-    assert messages_until_end(listener, proxy) == sorted((b"done", key.encode()) for key in KEYS * 3)
+    assert messages_until_end(listener, proxy) == \
+        sorted((b"done", key.encode()) for key in KEYS * 3)
     assert client.call("PUBSUB", "NUMSUB", "done") == [b"done", 1]
 
 
 def test_a_slot_move_makes_no_events(nodes: Nodes):
-    groups = [nodes.banyan(notify_keyspace_events="EA", repl_diskless_sync_delay=0) for _ in range(2)]
+    groups = [nodes.banyan(notify_keyspace_events="EA", repl_diskless_sync_delay=0)
+              for _ in range(2)]
     page, proxy = start_groups(nodes, *groups)
     store_keys(proxy)
     listener = proxy.client()
@@ -128,7 +130,22 @@ def test_a_slot_move_makes_no_events(nodes: Nodes):
     wait_job(page, carry_out(page, "/api/slots/move", slots="0-255", to=groups[1].address))
     assert before < groups[1].call("EXISTS", *KEYS) < len(KEYS)
     proxy.call("DEL", *KEYS)
-    assert messages_until_end(listener, proxy) == sorted((b"__keyevent@0__:del", key.encode()) for key in KEYS)
+    assert messages_until_end(listener, proxy) == \
+        sorted((b"__keyevent@0__:del", key.encode()) for key in KEYS)
+
+
+def test_a_slot_move_in_a_cluster_deletes_nothing_for_subscribers(nodes: Nodes):
+    (first, second), _ = make_cluster(nodes, 2, 0, notify_keyspace_events="Eg",
+                                      cluster_allow_replica_migration="no")
+    proxy = start_proxy(nodes, f"redis+cluster://{first.address}")
+    store_keys(proxy)
+    listener = proxy.client()
+    listener.pipeline([("SUBSCRIBE", "__keyevent@0__:del"), ("SUBSCRIBE", "end")])
+    assert first.call("DBSIZE") > 0
+    first.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 8191, "NODE",
+               second.call("CLUSTER", "MYID"))
+    wait_until(lambda: first.call("DBSIZE") == 0, "the old copies are gone", 30)
+    assert messages_until_end(listener, proxy) == []
 
 
 def test_a_subscription_does_not_fail_with_a_group_that_is_frozen(nodes: Nodes):

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "base/version.h"
-#include "client/any_server.h"
+#include "programs/proxy/links/any_server.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {

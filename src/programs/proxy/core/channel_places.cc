@@ -1,6 +1,6 @@
 #include "programs/proxy/core/channel_places.h"
 
-#include "client/keyspace_events.h"
+#include "topology/keyspace_events.h"
 #include "topology/slot_map.h"
 
 namespace banyan::proxy {
@@ -14,8 +14,8 @@ bool hears_all_groups(const client::Router& router) {
 std::vector<client::Place> find_places(const client::Router& router, Way way, Bytes name) {
   std::vector<client::Place> places = client::find_channel_places(router, way, name);
   const bool has_events = way == Way::pattern
-                              ? client::may_match_events(name)
-                              : way == Way::channel && client::is_event_channel(name);
+                              ? topology::may_match_events(name)
+                              : way == Way::channel && topology::is_event_channel(name);
   if (hears_all_groups(router) || (router.is_cluster() && has_events))
     for (const client::Place place : router.group_places())
       if (place != places.front()) places.push_back(place);
@@ -25,7 +25,7 @@ std::vector<client::Place> find_places(const client::Router& router, Way way, By
 bool is_passed_on(const client::Router& router, client::Place place,
                   const client::Message& message) {
   if (message.is_sharded || !router.deployment().has_slots()) return true;
-  const std::optional<Bytes> key = client::key_of_event(message.channel, message.text);
+  const std::optional<Bytes> key = topology::key_of_event(message.channel, message.text);
   if (router.is_cluster()) return key.has_value() == (place != client::kAnywhere);
   if (!key || !hears_all_groups(router)) return true;
   // The move of a slot copies keys to a group that does not own them yet, and afterwards deletes

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/any_server.h"
+#include "programs/proxy/links/any_server.h"
 
 namespace banyan::proxy {
 namespace {

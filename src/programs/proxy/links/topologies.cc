@@ -18,17 +18,17 @@ std::string key_of(const client::Deployment& servers) {
 
 }  // namespace
 
-void Topologies::update(const client::Deployment& servers, const client::KnownTopology& newer) {
+void Topologies::update(const client::Deployment& servers, const topology::KnownTopology& newer) {
   const std::string key = key_of(servers);
   const std::scoped_lock lock(mutex_);
   known_[key].update(newer);
 }
 
-client::KnownTopology Topologies::find(const client::Deployment& servers) const {
+topology::KnownTopology Topologies::find(const client::Deployment& servers) const {
   const std::string key = key_of(servers);
   const std::scoped_lock lock(mutex_);
   const auto found = known_.find(key);
-  return found == known_.end() ? client::KnownTopology() : found->second;
+  return found == known_.end() ? topology::KnownTopology() : found->second;
 }
 
 std::vector<std::string> Topologies::pack() const {
@@ -42,7 +42,7 @@ void Topologies::adopt(Bytes text) {
   const std::size_t end = text.find('\n');
   if (end == Bytes::npos) return;
   const std::scoped_lock lock(mutex_);
-  known_[std::string(text.substr(0, end))] = client::decode_topology(text.substr(end + 1));
+  known_[std::string(text.substr(0, end))] = topology::decode_topology(text.substr(end + 1));
 }
 
 }  // namespace banyan::proxy

@@ -19,8 +19,8 @@ namespace banyan::proxy {
 class Topologies {
  public:
   // `servers` is the deployment as the listener's settings describe it.
-  void update(const client::Deployment& servers, const client::KnownTopology& newer);
-  client::KnownTopology find(const client::Deployment& servers) const;
+  void update(const client::Deployment& servers, const topology::KnownTopology& newer);
+  topology::KnownTopology find(const client::Deployment& servers) const;
 
   // Each text describes one listener, for adopt() in another process.
   std::vector<std::string> pack() const;
@@ -28,7 +28,7 @@ class Topologies {
 
  private:
   mutable std::mutex mutex_;
-  std::map<std::string, client::KnownTopology> known_;
+  std::map<std::string, topology::KnownTopology> known_;
 };
 
 }  // namespace banyan::proxy

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-namespace banyan::client {
+namespace banyan::topology {
 
 inline constexpr Bytes kKeyspaceChannel = "__keyspace@", kKeyeventChannel = "__keyevent@";
 
@@ -31,4 +31,4 @@ inline std::optional<Bytes> key_of_event(Bytes channel, Bytes text) {
   return channel.starts_with(kKeyeventChannel) ? text : channel.substr(end + 3);
 }
 
-}  // namespace banyan::client
+}  // namespace banyan::topology

@@ -1,8 +1,8 @@
-#include "client/known_topology.h"
+#include "topology/known_topology.h"
 
 #include <gtest/gtest.h>
 
-namespace banyan::client {
+namespace banyan::topology {
 namespace {
 
 Address at(std::uint16_t port) { return {.host = "::1", .port = port, .path = {}}; }
@@ -36,4 +36,4 @@ TEST(KnownTopologyTest, an_update_keeps_what_it_is_silent_about) {
 }
 
 }  // namespace
-}  // namespace banyan::client
+}  // namespace banyan::topology

@@ -13,7 +13,7 @@
 
 #include "base/env.h"
 
-namespace banyan::client {
+namespace banyan::topology {
 
 struct KnownTopology {
   struct Sentinel {
@@ -41,4 +41,4 @@ struct KnownTopology {
 std::string encode(const KnownTopology& known);
 KnownTopology decode_topology(Bytes encoded);
 
-}  // namespace banyan::client
+}  // namespace banyan::topology

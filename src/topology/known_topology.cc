@@ -1,4 +1,4 @@
-#include "client/known_topology.h"
+#include "topology/known_topology.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "resp/request_parser.h"
 #include "resp/request_writer.h"
 
-namespace banyan::client {
+namespace banyan::topology {
 namespace {
 
 void append_entry(std::string& out, Bytes kind, const Address& address, Bytes name = {},
@@ -66,4 +66,4 @@ KnownTopology decode_topology(Bytes encoded) {
   return known;
 }
 
-}  // namespace banyan::client
+}  // namespace banyan::topology

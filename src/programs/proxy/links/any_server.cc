@@ -1,4 +1,4 @@
-#include "client/any_server.h"
+#include "programs/proxy/links/any_server.h"
 
 #include <memory>
 #include <utility>
@@ -6,7 +6,11 @@
 #include "base/check.h"
 #include "client/alarm.h"
 
-namespace banyan::client {
+namespace banyan::proxy {
+
+using client::Alarm, client::Answer, client::Command, client::Failure, client::Group,
+    client::kAnywhere, client::Router;
+
 namespace {
 
 constexpr Duration kStallCheck = 100ms;
@@ -69,4 +73,4 @@ void ask_any_server(Loop& loop, Router& router, Command command, Answer& answer)
     router.start(std::move(command), answer);
 }
 
-}  // namespace banyan::client
+}  // namespace banyan::proxy
