@@ -4,6 +4,7 @@ import re
 import shutil
 import signal
 import socket
+import subprocess
 from pathlib import Path
 
 from programs.doctor_test import banyan
@@ -270,6 +271,36 @@ def test_the_way_back_is_open_if_an_included_file_sets_the_port(nodes: Nodes):
         old.redis.stop()
         old.redis.start()
         assert old.redis.info("memory")["maxmemory"] == "0" and included.read_text() == text
+    finally:
+        old.end()
+
+
+# The first word of a module's context is the function that finds the others by name.
+EMPTY_MODULE = """
+int RedisModule_OnLoad(int (**context)(const char*, void*), void* words, int count) {
+  void (*set_name)(void*, const char*, int, int);
+  int (*add_command)(void*, const char*, void*, const char*, int, int, int);
+  (*context)("RedisModule_SetModuleAttribs", &set_name);
+  (*context)("RedisModule_CreateCommand", &add_command);
+  set_name(context, "empty", 1, 1);
+  return add_command(context, "empty.unused", RedisModule_OnLoad, "", 0, 0, 0);
+}"""
+
+
+def test_redis_can_restart_if_an_included_file_loads_a_module(nodes: Nodes):
+    module, included = nodes.folder / "empty.so", nodes.folder / "included.conf"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-o", module, "-"], input=EMPTY_MODULE,
+                   text=True, check=True)
+    included.write_text(f"loadmodule {module}\n")
+    old = Old(nodes, f"include {included}")
+    try:
+        old.redis.call("ACL", "SETUSER", "app", "+@all", "-empty.unused")
+        assert "the rules of the user app" in old.take_over(status=1)
+        old.redis.call("ACL", "DELUSER", "app")
+        assert "could not be checked" not in old.take_over("--yes")
+        old.take_over("--back", "--yes")
+        old.redis.stop()
+        assert len(old.redis.start().call("MODULE", "LIST")) == 1
     finally:
         old.end()
 

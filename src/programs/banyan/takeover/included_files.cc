@@ -55,7 +55,8 @@ void put_last(std::vector<FileLine>& lines, const config::Setting& setting,
 }  // namespace
 
 Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std::string& path,
-                                                        const doctor::Fields& running) {
+                                                        const doctor::Fields& running,
+                                                        Bytes before) {
   TRY(const std::string text, read_whole_file(files, path));
   std::vector<FileLine> lines = lines_in(text);
   std::vector<std::string> users;
@@ -65,6 +66,7 @@ Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std:
                 [](const FileLine& line) { return line.name != "include" && line.name != "dir"; });
   config::Settings included = config::default_settings(false);
   config::ConfigReader reader(files, included, false);
+  reader.skip_modules();
   TRY_DO(reader.read_text(text_of(includes), path));
   for (const auto& [name, place] : reader.places()) {
     const config::Setting* const setting = config::find_setting(name);
@@ -76,8 +78,11 @@ Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std:
       put_last(lines, *setting, value->second);
   }
   for (const config::RawLine& user : included.security.users) users.push_back(user.words.front());
+  const std::vector<FileLine> earlier = lines_in(before);
   std::erase_if(lines, [&](const FileLine& line) {
-    return line.name == "user" && std::ranges::count(users, line.first) > 0;
+    return (line.name == "user" && std::ranges::count(users, line.first) > 0) ||
+           (line.name == "loadmodule" &&
+            std::ranges::count(earlier, line.first, &FileLine::first) == 0);
   });
   if (const std::string corrected = text_of(lines); corrected != text)
     TRY_DO(write_whole_file(files, path, corrected));

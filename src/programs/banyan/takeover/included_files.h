@@ -1,6 +1,6 @@
 // Corrects a configuration file with `include` lines after CONFIG REWRITE, which in Redis ignores
 // the included files. A line that it changes may be overridden by a later `include`, and it repeats
-// the users that an included file defines.
+// the users and the modules of an included file.
 //
 // Invariants   Only the main file is written; other servers may share the included ones.
 // Threads      It does not use threads.
@@ -12,8 +12,9 @@
 namespace banyan::takeover {
 
 // Corrects the file that Redis has just rewritten, so that it starts with the settings `running`.
-// Returns the names of the users that are left to included files.
+// `before` is its earlier text. Returns the names of the users that are left to included files.
 Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std::string& path,
-                                                        const doctor::Fields& running);
+                                                        const doctor::Fields& running,
+                                                        Bytes before);
 
 }  // namespace banyan::takeover

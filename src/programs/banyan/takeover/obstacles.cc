@@ -7,7 +7,10 @@
 
 #include "base/number.h"
 #include "client/command_facts.h"
+#include "programs/banyan/takeover/configuration.h"
 #include "resp/info_text.h"
+#include "users/catalog/catalog.h"
+#include "users/rights.h"
 
 namespace banyan::takeover {
 
@@ -149,6 +152,20 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
         "The second copy of the data needs {} MB while both servers run, but only {} MB are free.",
         needed >> 20, machine.memory_free_bytes >> 20));
   return info;
+}
+
+Result<> examine_users(std::span<const std::string> lines) {
+  const commands::Registry registry(users::catalog());
+  const users::Grammar grammar{.registry = registry};
+  for (const std::string& line : lines) {
+    const std::vector<std::string> words = words_of_user(line);
+    if (const Result<> read = users::Rights(grammar).change(std::span(words).subspan(1), grammar);
+        !read)
+      return fail(fmt::format(
+          "Banyan would refuse the rules of the user {}: {}. Change them with ACL SETUSER first.",
+          words.front(), read.error().text()));
+  }
+  return {};
 }
 
 std::string note_on_modules(RemoteServer& redis) {

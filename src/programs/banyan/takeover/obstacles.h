@@ -29,6 +29,9 @@ Result<> examine_pair(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
 Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
                       const doctor::Fields& before);
 
+// Checks that Banyan accepts the rules of these users, which are lines of ACL LIST.
+Result<> examine_users(std::span<const std::string> lines);
+
 // Returns what the operator should know about the modules of Redis, or an empty string.
 std::string note_on_modules(doctor::RemoteServer& redis);
 

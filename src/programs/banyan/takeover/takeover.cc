@@ -165,6 +165,7 @@ Result<> Takeover::go() {
   TRY(const Fields running, old.config("*"));
   TRY_DO(check_conflicts(running, options_));
   TRY(const std::vector<std::string> users, users_of(old));
+  TRY_DO(examine_users(users));
   TRY(Configuration configuration, make_configuration(files_, redis, running, users, options_));
   if (std::string note = note_on_modules(old); !note.empty())
     configuration.notes.push_back(std::move(note));
@@ -253,10 +254,12 @@ bool Takeover::persist_roles(RemoteServer& server, const std::string& file) {
 }
 
 void Takeover::persist_roles_of_redis(RemoteServer& redis, const std::string& file) {
+  const Result<std::string> before = read_whole_file(files_, file);
   if (!persist_roles(redis, file)) return;
   const auto users = [&]() -> Result<std::vector<std::string>> {
     TRY(const Fields running, redis.config("*"));
-    return correct_rewritten_file(files_, file, running);
+    if (!before) return std::unexpected(before.error());
+    return correct_rewritten_file(files_, file, running, *before);
   }();
   if (!users)
     fmt::print(
