@@ -122,7 +122,7 @@ void LeftoverKeys::delete_some() {
   SlotSet left = deletable();
   while (!node_.pause().stills_log() && !left.empty() && loop.precise_now() < end) {
     const Slot slot = left.ranges().front().first;
-    if (!wanted.has(slot)) delete_keys(slot);
+    if (!wanted.has(slot)) delete_keys(slot, false);
     if (!wanted.has(slot) && keys_.has(slot)) continue;
     if (!wanted.has(slot)) emptied_.add(slot);
     slots_.remove(slot);
@@ -132,8 +132,8 @@ void LeftoverKeys::delete_some() {
   if (is_deleting_) loop.call_after(kWalkRest, [this] { delete_some(); });
 }
 
-// Deletes some of the keys.
-void LeftoverKeys::delete_keys(Slot slot) {
+// Deletes some of the keys. Those of a slot that has moved go on living, so they cause no events.
+void LeftoverKeys::delete_keys(Slot slot, bool has_events) {
   constexpr std::size_t kAtOnce = 32;
   dispatch::Dispatcher& dispatcher = node_.main_worker().dispatcher();
   store::Keyspace& keyspace = node_.keyspace();
@@ -151,7 +151,8 @@ void LeftoverKeys::delete_keys(Slot slot) {
     for (const std::string& name : names) {
       const store::Key key = keyspace.key(name);
       if (database.erase(key)) {
-        database.changed(key, commands::EventKind::generic, "del");
+        database.changed(key, has_events ? commands::EventKind::generic : commands::EventKind::none,
+                         "del");
         dispatcher.context().effects.instead({resp::by_server("DEL"), name});
       }
       dispatcher.log_effects(number);  // of one that had expired, too
@@ -161,7 +162,7 @@ void LeftoverKeys::delete_keys(Slot slot) {
 
 void LeftoverKeys::flush(Slot slot) {
   bucket_ = 0;
-  while (keys_.has(slot)) delete_keys(slot);
+  while (keys_.has(slot)) delete_keys(slot, !slots_.has(slot));
   slots_.remove(slot);
   emptied_.remove(slot);
 }

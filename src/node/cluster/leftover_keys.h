@@ -51,7 +51,7 @@ class LeftoverKeys {
   void release_protected();
   cluster::SlotSet deletable() const;
   void delete_some();
-  void delete_keys(cluster::Slot slot);
+  void delete_keys(cluster::Slot slot, bool has_events);
 
   Membership& member_;
   Node& node_;
