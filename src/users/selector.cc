@@ -9,6 +9,7 @@
 #include "commands/command_names.h"
 #include "config/words.h"
 #include "resp/foreign_commands.h"
+#include "users/equivalents.h"
 
 namespace banyan::users {
 
@@ -21,26 +22,6 @@ using commands::Registry;
 namespace {
 
 constexpr std::string_view kSyntaxError = "Syntax error";
-
-// Commands that can do what an older one does. A user that was written for an earlier release could
-// not forbid them, and would get them through a category.
-constexpr std::pair<Bytes, Bytes> kOlderEquivalents[] = {
-    {"cluster|flushslot", "flushall"},
-    {"trimslots", "flushall"},
-    {"clusterscan", "scan"},
-    {"commandlog|get", "slowlog|get"},
-    {"commandlog|len", "slowlog|len"},
-    {"commandlog|reset", "slowlog|reset"},
-    {"hotkeys|get", "monitor"},
-    {"cluster|migration", "cluster|migrateslots"},
-    {"delex", "del"},
-    {"digest", "get"},
-    {"increx", "incrby"},
-    {"msetex", "mset"},
-    {"xackdel", "xdel"},
-    {"xdelex", "xdel"},
-    {"xnack", "xclaim"},
-};
 
 std::unexpected<Error> fail_after_all(std::string_view flag, std::string_view list) {
   return fail(
@@ -91,7 +72,7 @@ void Selector::bar_equivalents(const Registry& registry) {
     });
   };
   allowed_ = commands_;
-  for (const auto& [newer, older] : kOlderEquivalents) {
+  for (const auto& [newer, older] : kEquivalents) {
     if (!has_rule('-', older) || has_rule('+', newer)) continue;
     const auto barred = find_command(registry, newer), forbidden = find_command(registry, older);
     if (barred && forbidden && !commands_[*forbidden]) allowed_.reset(*barred);

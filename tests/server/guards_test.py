@@ -12,11 +12,11 @@ from lib.wait import wait_until
 
 # These change the server or the connection in a way that would end the search.
 NOT_TRIED = ("acl", "client", "config", "debug", "failover", "monitor", "psync", "replconf",
-             "replicaof", "shutdown", "slaveof", "sync", "multi", "quit", "reset", "hello", "select",
-             "subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe",
-             "wait", "waitaof", "save", "bgsave", "bgrewriteaof", "script debug", "cluster meet",
-             "cluster reset", "cluster delslots", "cluster delslotsrange", "cluster flushslots",
-             "cluster setslot", "cluster syncslots")
+             "replicaof", "shutdown", "slaveof", "sync", "multi", "quit", "reset", "hello",
+             "select", "subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe",
+             "sunsubscribe", "wait", "waitaof", "save", "bgsave", "bgrewriteaof", "script debug",
+             "cluster meet", "cluster reset", "cluster delslots", "cluster delslotsrange",
+             "cluster flushslots", "cluster setslot", "cluster syncslots")
 # As in Redis, these need no permission for keys.
 WITHOUT_KEYS = ("flushall", "flushdb", "swapdb", "function")
 ATTEMPTS_FOR_WRITES = 1500
@@ -60,7 +60,8 @@ class Subject:
         with Client(self.node.port) as client:
             number = client.call("CLIENT", "ID")
             client.send(*words)
-            wait_until(lambda: client.has_data() or info(self.client, "clients")["blocked_clients"] == "1",
+            wait_until(lambda: client.has_data() or
+                       info(self.client, "clients")["blocked_clients"] == "1",
                        "the command has ended or waits")
             self.client.call("CLIENT", "KILL", "ID", number)
         wait_until(lambda: not self.client.call("CLIENT", "LIST", "ID", number), "it is gone")
@@ -71,16 +72,19 @@ class Subject:
         self.client.pipeline([tuple(words), ("EVAL", "return redis.call(unpack(ARGV))", 0, *words)])
         self.client.call("REPLICAOF", "NO", "ONE")
 
-    def guards(self, command: Command, is_cluster: bool) -> dict[str, Callable[[list[bytes]], object]]:
+    def guards(self, command: Command,
+               is_cluster: bool) -> dict[str, Callable[[list[bytes]], object]]:
         guards = {
             "a read-only script": lambda words: self.client.pipeline(
                 [("EVAL_RO", "return redis.call(unpack(ARGV))", 0, *words)]),
             "a pause of writes": self.during_pause,
-            "min-replicas-to-write": lambda words: self.with_setting(words, "min-replicas-to-write", 1, 0),
+            "min-replicas-to-write":
+                lambda words: self.with_setting(words, "min-replicas-to-write", 1, 0),
             "a user without @write": lambda words: self.as_user(words, "~*", "+@all", "-@write")}
         if command.words[0].decode() not in WITHOUT_KEYS:
-            guards["a user who only reads keys"] = lambda words: self.as_user(words, "%R~*", "+@all")
-            guards["a user with other keys"] = lambda words: self.as_user(words, "~other:*", "+@all")
+            guards |= {
+                "a user who only reads keys": lambda words: self.as_user(words, "%R~*", "+@all"),
+                "a user with other keys": lambda words: self.as_user(words, "~other:*", "+@all")}
         if not is_cluster:
             guards["a replica"] = self.as_replica
         return guards
@@ -130,3 +134,9 @@ def test_a_user_does_not_reach_a_forbidden_command_through_a_newer_one(nodes: No
     assert named == 1
     node.call("ACL", "SETUSER", "app", "+del")
     assert client.call("DELEX", "a") == 1
+
+
+def test_the_log_names_a_stored_user_who_cannot_run_such_a_command(nodes: Nodes):
+    node = nodes.banyan(user=["app", "on", "nopass", "~*", "+@all", "-del", "-slowlog"])
+    line = next(line for line in node.log().splitlines() if "'app' cannot run" in line)
+    assert "+delex" in line and "+commandlog|get" in line and "+msetex" not in line

@@ -5,6 +5,7 @@
 #include "base/text_file.h"
 #include "node/clients/auth.h"
 #include "node/clients/client_handlers.h"
+#include "users/equivalents.h"
 
 namespace banyan::node {
 
@@ -70,6 +71,23 @@ Result<std::string> read_acl_text(Files& files, const std::string& path) {
                           colon == Bytes::npos ? why : why.substr(colon + 2)));
 }
 
+// An earlier version may have let this user run them.
+static void note_barred_equivalents(Node& node, Bytes name, const Rights& rights) {
+  const std::string rules = rights.describe() + ' ';
+  const auto has_rule = [&rules](char sign, Bytes command) {
+    return rules.contains(fmt::format(" {}{} ", sign, command)) ||
+           rules.contains(fmt::format(" {}{} ", sign, command.substr(0, command.find('|'))));
+  };
+  std::string missing;
+  for (const auto& [newer, older] : users::kEquivalents)
+    if (has_rule('-', older) && !has_rule('+', newer)) missing += fmt::format(" +{}", newer);
+  if (missing.empty() || !rules.contains("+@")) return;
+  node.logger().notice(
+      "The user '{}' cannot run the newer equivalents of the commands that its rules forbid. These "
+      "rules would allow them:{}",
+      name, missing);
+}
+
 Result<> load_users(Node& node) {
   const config::Security& security = node.settings().security;
   Users& users = node.shared().users;
@@ -84,6 +102,7 @@ Result<> load_users(Node& node) {
           "The user '{}' cannot log in, because its rules do not include 'on'. Add 'on' if that is "
           "not intended.",
           name);
+    note_barred_equivalents(node, name, rights);
     users.set(name, std::move(rights));
   }
   // If requirepass is set and the default user has `nopass`, Redis silently admits every client.

@@ -1,0 +1,33 @@
+// Commands that can do what an older one does. A user that was written for an earlier release could
+// not forbid them, and would get them through a category.
+//
+// Threads   Any; the table is immutable.
+#pragma once
+
+#include "base/bytes.h"
+
+namespace banyan::users {
+
+struct Equivalent {
+  Bytes newer, older;
+};
+
+inline constexpr Equivalent kEquivalents[] = {
+    {"cluster|flushslot", "flushall"},
+    {"trimslots", "flushall"},
+    {"clusterscan", "scan"},
+    {"commandlog|get", "slowlog|get"},
+    {"commandlog|len", "slowlog|len"},
+    {"commandlog|reset", "slowlog|reset"},
+    {"hotkeys|get", "monitor"},
+    {"cluster|migration", "cluster|migrateslots"},
+    {"delex", "del"},
+    {"digest", "get"},
+    {"increx", "incrby"},
+    {"msetex", "mset"},
+    {"xackdel", "xdel"},
+    {"xdelex", "xdel"},
+    {"xnack", "xclaim"},
+};
+
+}  // namespace banyan::users
