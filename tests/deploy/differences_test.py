@@ -89,7 +89,7 @@ def test_the_internal_password_stays_while_a_member_logs_in_with_it(nodes: Nodes
         assert "log in with the first password" in shop.roll_out()
         shop.connect(HOSTS[0], shop.port, "banyan", old).close()
         shop.restart()
-        assert shop.apply().startswith("Nothing differs")
+        assert (said := shop.apply()).startswith("Nothing differs"), said
         assert len(shop.call(shop.primary(), "ACL", "GETUSER", "banyan")[3]) == 2  # with the mark
 
 

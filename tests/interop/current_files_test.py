@@ -168,7 +168,8 @@ def check_every_word_of_a_setting_is_accepted(nodes: Nodes, peer: str):
 @peers.needs("redis")
 def test_a_takeover_skips_modules_and_keeps_defragmentation_on(nodes: Nodes):
     old = Old(nodes, program=peers.server("redis"))
-    old.file.write_text(old.file.read_text() + "loadmodule /none.so\nsearch-timeout 500\nother.size 1\n")
+    for_modules = "loadmodule /none.so\nsearch-timeout 500\nother.size 1\n"
+    old.file.write_text(old.file.read_text() + for_modules)
     old.redis.call("VADD", "vectors", "VALUES", 2, 1, 2, "a")
     try:
         assert "vectorset" in old.take_over("--yes", status=1)
@@ -184,7 +185,8 @@ def test_the_way_back_is_refused_before_redis_meets_a_library_or_user_that_it_re
     old = Old(nodes, program=peers.server("redis"))
     try:
         old.take_over("--yes")
-        old.redis.call("FUNCTION", "LOAD", "#!lua name=shop\nserver.register_function('f', function() end)")
+        old.redis.call("FUNCTION", "LOAD",
+                       "#!lua name=shop\nserver.register_function('f', function() end)")
         assert "the library shop" in old.take_over("--back", "--yes", status=1)
         old.redis.call("FUNCTION", "DELETE", "shop")
         old.redis.call("ACL", "SETUSER", "tenant", "db=1")

@@ -205,14 +205,18 @@ def test_a_file_with_such_a_type_is_called_intact_unless_it_is_damaged(nodes: No
     assert status == 1 and "CRC error" in said and "is intact" not in said, said
 
 
-def test_a_file_of_a_later_version_is_refused_by_its_version(nodes: Nodes):
+def test_a_file_of_a_later_version_loads_unless_it_has_an_unknown_record(nodes: Nodes):
     node = nodes.banyan()
-    node.call("SAVE")
     node.stop()
-    file = node.folder / "dump.rdb"
-    for magic, version in ((b"REDIS0015", "15"), (b"VALKEY081", "81")):
-        file.write_bytes(magic + file.read_bytes()[9:])
-        assert f"version {version}" in " ".join(node.start_in_vain())
+    file, end = node.folder / "dump.rdb", b"\xff" + bytes(8)
+    for magic, version in ((b"REDIS0015", 15), (b"VALKEY081", 81), (b"REDIS0016", 16),
+                           (b"VALKEY082", 82)):
+        file.write_bytes(magic + b"\x00\x03old\x01v" + end)
+        assert node.start().call("GET", "old") == b"v"
+        assert (f"has the RDB version {version}" in node.log()) == (version in (16, 82))
+        node.kill()
+    file.write_bytes(b"REDIS0016\x3c\x03new\x01v" + end)
+    assert 'the key "new" of the value type 60' in " ".join(node.start_in_vain())
 
 
 @peers.needs("redis")

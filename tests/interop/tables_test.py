@@ -1,5 +1,5 @@
-"""Compares the tables of commands, INFO fields and directives with those of Redis 8.8 and Valkey 9.1.
-Each difference must be named in the manual."""
+"""Compares the tables of commands, INFO fields and directives with those of Redis 8.8 and
+Valkey 9.1. Each difference must be named in the manual."""
 import re
 from pathlib import Path
 
@@ -10,8 +10,8 @@ from lib.nodes import Node, Nodes
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PEERS = ("redis", "valkey")
 # The lines of these sections depend on what the server has done.
-VARIABLE_FIELDS = ("cmdstat_", "errorstat_", "latency_percentiles_", "module", "listener", "io_thread_",
-                   "engine_")
+VARIABLE_FIELDS = ("cmdstat_", "errorstat_", "latency_percentiles_", "module", "listener",
+                   "io_thread_", "engine_")
 
 
 def commands_of(node: Node) -> dict[str, dict[str, object]]:
@@ -47,7 +47,8 @@ def check_info_has_each_field_or_the_manual_names_it(nodes: Nodes, peer: str):
     absent = (DOCS / "info.md").read_text().partition("## Absent fields")[2]
     patterns = [name.replace("*", ".*") for name in re.findall("`([a-z_0-9*]+)`", absent)]
     lacking = fields_of(peer) - fields_of("banyan")
-    assert sorted(name for name in lacking if not any(re.fullmatch(each, name) for each in patterns)) == []
+    assert sorted(name for name in lacking
+                  if not any(re.fullmatch(each, name) for each in patterns)) == []
 
 
 @peers.with_each()
@@ -60,4 +61,5 @@ def check_each_directive_is_known(nodes: Nodes, peer: str):
     replies = theirs.client().pipeline([("CONFIG", "GET", word) for word in sorted(words) if word])
     names = {reply[0] for reply in replies if reply}
     assert len(names) > len(theirs.call("CONFIG", "GET", "*")) // 2
-    assert sorted(name for name in names if b"." not in name and not ours.call("CONFIG", "GET", name)) == []
+    assert sorted(name for name in names
+                  if b"." not in name and not ours.call("CONFIG", "GET", name)) == []

@@ -47,12 +47,14 @@ def fill(client: Client, command: Command, tags: tuple[bytes, ...] = (TAG,)) -> 
         commands += [("FLUSHALL",), ("FUNCTION", "LOAD", "REPLACE", LIBRARY)]
     for tag in tags:
         for kind in sorted({"string", kind_of(command)}):
-            commands.append(("DEL", *(b"%s%s%d" % (tag, kind.encode(), number) for number in range(3))))
-            for key in (b"%s%s%d" % (tag, kind.encode(), number) for number in (0, 1)):
+            keys = [b"%s%s%d" % (tag, kind.encode(), number) for number in range(3)]
+            commands.append(("DEL", *keys))
+            for key in keys[:2]:
                 commands += [(name, key, *rest) for name, *rest in MAKERS[kind]]
                 if kind == "stream":
-                    commands += [("XGROUP", "CREATE", key, "g1", 0),
-                                 ("XREADGROUP", "GROUP", "g1", "ann", "COUNT", 2, "STREAMS", key, ">")]
+                    commands += [
+                        ("XGROUP", "CREATE", key, "g1", 0),
+                        ("XREADGROUP", "GROUP", "g1", "ann", "COUNT", 2, "STREAMS", key, ">")]
     errors = [reply for reply in client.pipeline(commands) if isinstance(reply, ReplyError)]
     assert not errors, errors
 
@@ -62,7 +64,8 @@ class Examples(Generator):
     other than a closed port of this machine."""
 
     def __init__(self, command: Command, tags: tuple[bytes, ...] = (TAG,), payload: bytes = b""):
-        super().__init__([command], seed=sum(command.name.encode()), payloads=[payload] * bool(payload))
+        super().__init__([command], seed=sum(command.name.encode()),
+                         payloads=[payload] * bool(payload))
         self.subject, self.tags, self.group = command, tags, command.group
 
     def key(self) -> bytes:
@@ -92,11 +95,13 @@ class Examples(Generator):
             return self.stream_id()
         if kind == "pattern" and self.subject.arguments[0]["type"] == "key":
             return self.random.choice(self.tags) + b"string*"
-        if fixed := {"script": SCRIPT, "function": b"f", "function-code": LIBRARY.replace(b"#keys", b"0"),
-                     "library-name": b"walk", "min-idle-time": b"0"}.get(name):
+        if fixed := {"script": SCRIPT, "function": b"f", "library-name": b"walk",
+                     "function-code": LIBRARY.replace(b"#keys", b"0"),
+                     "min-idle-time": b"0"}.get(name):
             return fixed
-        if kind in ("key", "string") and name not in ("group", "consumer", "serialized-value", "min",
-                                                      "max", "start", "stop", "encoding", "offset"):
+        if kind in ("key", "string") and name not in (
+                "group", "consumer", "serialized-value", "min", "max", "start", "stop", "encoding",
+                "offset"):
             return self.key() if kind == "key" else self.text()
         return super().value(kind, name) if kind in BY_TYPE else self.text()
 

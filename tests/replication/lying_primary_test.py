@@ -228,7 +228,8 @@ def test_a_replica_waits_long_after_a_command_that_it_lacks(nodes: Nodes):
     node = make(nodes)
     with FakePrimary(script, 3) as primary:
         node.call("REPLICAOF", "127.0.0.1", primary.port)
-        wait_until(lambda: "waits 15 seconds before it asks for another copy" in node.log(), "it says so")
+        wait_until(lambda: "waits 15 seconds before it asks for another copy" in node.log(),
+                   "it says so")
         fields = node.info("replication")
         assert "NEW.SET" in fields["replica_failed_write"].upper()
         assert fields["master_total_sync_attempts"] == "2"

@@ -1,6 +1,7 @@
 """What operators of Redis 8 and Valkey 9 expect of a running server."""
 from lib.cluster import make_cluster
 from lib.nodes import Nodes
+from lib.resp import info
 from lib.tls import Certificates
 from lib.wait import wait_until
 
@@ -25,6 +26,29 @@ def test_client_list_and_kill_take_filters_and_show_traffic(nodes: Nodes):
     assert [counted[name] for name in names] == ["1", "1", "2"]
     assert asking.call("CLIENT", "KILL", "NAME", "worker", "DB", 3) == 0
     assert asking.call("CLIENT", "KILL", "NAME", "worker", "DB", 2) == 1
+
+
+def test_info_follows_the_clients_that_change_while_others_are_idle(nodes: Nodes):
+    node = nodes.banyan(io_threads=2)
+    asking, waiting, expiring, listening, watching = (node.client() for _ in range(5))
+
+    def wait_for(*expected: int) -> None:
+        def counted() -> tuple[int, ...]:
+            fields = info(asking, "clients")
+            return tuple(int(fields[name + "_clients"])
+                         for name in ("connected", "blocked", "pubsub", "watching"))
+        wait_until(lambda: counted() == expected, lambda: f"{counted()} == {expected}")
+    wait_for(5, 0, 0, 0)
+    waiting.send("BLPOP", "jobs", 0)
+    listening.call("SUBSCRIBE", "news")
+    watching.call("WATCH", "a")
+    wait_for(5, 1, 1, 1)
+    expiring.call("BLPOP", "none", 0.05)
+    asking.call("RPUSH", "jobs", 1)
+    watching.call("UNWATCH")
+    wait_for(5, 0, 1, 0)
+    listening.close()
+    wait_for(4, 0, 0, 0)
 
 
 def test_info_counts_expiring_fields_and_the_sizes_of_keys(nodes: Nodes):

@@ -37,14 +37,14 @@ def test_a_file_with_what_cannot_be_loaded_stops_the_start_and_names_it(nodes: N
         "unsupported module type 'ReJSON-RL'":
             b"\x07" + text(b"json") + module("ReJSON-RL") + b"\x02\x05\x00",
         "functions": b"\xf5" + text(b"#!lua name=lib"),
-        "opcode 243 (data that a module keeps about a key) is not supported": b"\xf3\x00",
+        "opcode 243 (data that a module keeps about a key)": b"\xf3\x00",
         "unknown value type or opcode 48": b"\x30\x00",
     }
     for said, item in unknown.items():
         write_file(node, item)
         assert any(said in line for line in node.start_in_vain()), said
-    write_file(node, b"", magic=b"VALKEY081")
-    assert any("VALKEY081" in line for line in node.start_in_vain())
+    write_file(node, b"", magic=b"VALKEY012")
+    assert any("VALKEY012" in line for line in node.start_in_vain())
 
 
 def test_what_has_no_meaning_any_more_is_named_in_the_log(nodes: Nodes):

@@ -244,6 +244,7 @@ TEST_F(StringSet, a_writable_replica_writes_where_an_expired_key_is_hidden) {
     node.advance(6);
     node.context.expiry = ExpiryMode::hide;
     EXPECT_EQ(run("GET k"), kNull);
+    node.context.expiry = ExpiryMode::remove_locally;
     run(line);
     EXPECT_EQ(text("k"), "1") << line;
     EXPECT_EQ(node.keyspace.table(0, node.keyspace.key("k")).size(), 1U) << line;

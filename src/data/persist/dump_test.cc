@@ -1,5 +1,3 @@
-#include <array>
-
 #include "data/persist/dump.h"
 
 #include <gtest/gtest.h>
@@ -49,12 +47,15 @@ TEST(DumpTest, comes_back) {
   EXPECT_EQ(reader.string(scratch), text);
 }
 
-TEST(DumpTest, versions_up_to_14_and_that_of_valkey_are_read) {
-  for (const std::uint16_t version : std::to_array<std::uint16_t>({1, 12, 13, 14, 80}))
-    EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01x"), version)), "") << version;
-  for (const std::uint16_t version : std::to_array<std::uint16_t>({15, 79, 81}))
-    EXPECT_TRUE(error_of(dump_of(RdbType::string, b("\x01x"), version)).starts_with(kWrongFooter))
+TEST(DumpTest, any_version_is_read_but_clients_may_restore_only_the_known_ones) {
+  for (const int version : {1, 12, 13, 14, 15, 16, 79, 80, 81, 82}) {
+    const std::string dump = dump_of(RdbType::string, b("\x01x"), version);
+    EXPECT_EQ(error_of(dump), "") << version;
+    const Result<> checked = check_dump_version(dump);
+    EXPECT_EQ(checked ? "" : checked.error().reply_line(),
+              version == 16 || version == 79 || version == 82 ? kWrongFooter : "")
         << version;
+  }
 }
 
 TEST(DumpTest, any_flipped_bit_or_missing_byte_is_found) {
@@ -74,7 +75,7 @@ TEST(DumpTest, the_value_must_be_one_value_and_nothing_else) {
   EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01xy"))), kBadFormat);
   EXPECT_EQ(error_of(dump_of(RdbType::module_pre_ga, b("\x01"))), kBadFormat);
   EXPECT_EQ(error_of(dump_of(RdbType{255}, "")), kBadFormat);
-  EXPECT_EQ(error_of(dump_of(RdbType{30}, b("\x01x"))), kBadFormat);
+  EXPECT_EQ(error_of(dump_of(RdbType::unknown, b("\x01x"))), kBadFormat);
   std::string only_footer;
   end_dump(only_footer);
   EXPECT_EQ(error_of(only_footer), kBadFormat);

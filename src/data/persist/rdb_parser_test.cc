@@ -9,8 +9,8 @@ namespace {
 
 const std::string kHeader = "REDIS0011";
 
-TEST(RdbParserTest, names_the_format_of_a_later_version) {
-  for (const Bytes file : {"VALKEY081\xfa", "REDIS0015\xfa"}) {
+TEST(RdbParserTest, names_a_version_that_does_not_fit_the_product) {
+  for (const Bytes file : {"VALKEY015\xfa", "REDIS0081\xfa"}) {
     RdbParser parser;
     Bytes input = file;
     const auto header = parser.next(input);

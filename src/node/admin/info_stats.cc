@@ -102,7 +102,7 @@ std::string traffic_lines(Node& node, const NodeTotals& totals) {
   std::uint64_t replicas_output = 0;
   for (const auto& [id, feed] : node.replication().replicas().all())
     replicas_output += feed->bytes_out();
-  const std::uint64_t upstream_input = node.replication().upstream().bytes_in();
+  const std::uint64_t upstream_input = node.replication().upstream().figures().bytes_in;
   return fmt::format(
       "total_connections_received:{}\r\ntotal_commands_processed:{}\r\n"
       "instantaneous_ops_per_sec:{}\r\ntotal_net_input_bytes:{}\r\ntotal_net_output_bytes:{}\r\n"
@@ -156,7 +156,7 @@ std::string loop_lines(Node& node, const NodeTotals& totals) {
       "reply_buffer_expands:0\r\neventloop_cycles:{}\r\neventloop_duration_sum:{}\r\n"
       "eventloop_duration_cmd_sum:{:.0f}\r\ninstantaneous_eventloop_cycles_per_sec:{}\r\n"
       "instantaneous_eventloop_duration_usec:{}\r\n",
-      node.replication().upstream().stream_errors(), totals.error_replies, totals.reads,
+      node.replication().upstream().figures().failed_commands, totals.error_replies, totals.reads,
       totals.writes, totals.input_limit_disconnections, totals.output_limit_disconnections,
       totals.turns, metrics.main_loop_busy_us(), metrics.to_us(totals.command_ticks),
       turns_per_second, totals.turns == 0 ? 0 : metrics.main_loop_busy_us() / totals.turns);

@@ -30,6 +30,11 @@ Result<bool> parse_switch(const Call& call) {
 
 }  // namespace
 
+Result<> check_client_name(Bytes name) {
+  if (is_printable(name)) return {};
+  return fail("Client names cannot contain spaces, newlines or special characters.");
+}
+
 void name_client(Call& call, Bytes name) {
   call.session.name = name;
   if (!is_tool_name(name)) return;

@@ -30,6 +30,11 @@ class ClientCensus {
   };
 
   void list(Connection& connection);
+  // Works like list(), but costs one comparison for a connection that is listed already.
+  void note_activity(Connection& connection, const Record& its_record) {
+    if (!its_record.is_listed) [[unlikely]]
+      list(connection);
+  }
   void forget(Connection& connection);
   Totals count();
 

@@ -340,11 +340,6 @@ Result<> client_help(Call& call) {
 
 }  // namespace
 
-Result<> check_client_name(Bytes name) {
-  if (is_printable(name)) return {};
-  return fail("Client names cannot contain spaces, newlines or special characters.");
-}
-
 Result<> client_pause(Call& call) {
   if (call.size() > 4) return too_many_arguments(call);
   PauseKind kind = PauseKind::all;

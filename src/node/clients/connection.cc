@@ -40,11 +40,6 @@ Connection::Connection(WorkerBase& worker, std::unique_ptr<Stream> stream, std::
   session_.unauthenticated_since = session_.created;
 }
 
-inline void Connection::note_activity() {
-  if (!census_record_.is_listed) [[unlikely]]
-    worker_.census().list(*this);
-}
-
 void Connection::on_readable() {
   const WorkerBase::Inside inside(worker_);
   // While the worker waited at the gate, answer_busy() may have made this client yield.
@@ -93,7 +88,7 @@ std::size_t Connection::read(std::span<char> room) {
     close();
     return 0;
   }
-  note_activity();
+  worker_.census().note_activity(*this, census_record_);
   worker_.count_input(got.count);
   session_.bytes_in += got.count;
   session_.last_used = worker_.loop().now();
@@ -432,7 +427,7 @@ void Connection::retry() {
 void Connection::close() {
   if (closing_) return;
   closing_ = true;
-  note_activity();
+  worker_.census().note_activity(*this, census_record_);
   if (counted_bytes_ != 0) count_memory();
   worker_.dispatcher().forget(session_);
   if (stream_ != nullptr) {
@@ -460,7 +455,7 @@ Connection::Handover Connection::take() {
 }
 
 void Connection::flush_later() {
-  note_activity();
+  worker_.census().note_activity(*this, census_record_);
   if (std::exchange(flush_queued_, true)) return;
   worker_.flush_later(*this);
 }

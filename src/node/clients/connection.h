@@ -133,7 +133,6 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   replication::ReplicaFeed& feed_core();
 
  private:
-  void note_activity();
   void flush_later();
   void send_output();
   std::size_t read(std::span<char> room);

@@ -53,7 +53,8 @@ std::string link_lines(Node& node, Instant now) {
       link.primary()->host, link.primary()->port, up ? "up" : "down",
       up ? seconds(now - link.last_io()) : -1, syncing ? 1 : 0,
       offset + (up ? figures.unfinished_bytes : 0), offset);
-  out += fmt::format("replica_parallel_writes:{}\r\n", replication.upstream().parallel_writes());
+  out += fmt::format("replica_parallel_writes:{}\r\n",
+                     replication.upstream().figures().parallel_writes);
   if (syncing) out += sync_lines(link, now);
   if (const auto& refusal = link.safekeeping().refusal())
     out += fmt::format("master_copy_refused:{}\r\n",
@@ -66,7 +67,7 @@ std::string link_lines(Node& node, Instant now) {
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
                        link.down_since() ? seconds(now - *link.down_since()) : -1);
-  const LinkHistory& history = replication.upstream().link_history();
+  const LinkHistory history = replication.upstream().figures().history;
   if (up) out += fmt::format("master_link_up_since_seconds:{}\r\n", seconds(history.up_for(now)));
   out += fmt::format(
       "master_current_sync_attempts:{}\r\nmaster_total_sync_attempts:{}\r\n"

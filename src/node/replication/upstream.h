@@ -87,7 +87,6 @@ class Upstream final : private StreamHandler {
   const commands::Session& session() const { return session_; }
   Address local() const { return socket_->local(); }
   std::string describe(Instant now) const;
-  std::uint64_t bytes_in() const { return bytes_in_; }
   // The database that the stream has selected.
   unsigned database() const { return session_.database; }
   void set_database(std::int64_t database) {
@@ -96,10 +95,14 @@ class Upstream final : private StreamHandler {
   }
   DataLoader::Options loader_options;  // for the next snapshot
   HistoryObserver* site = nullptr;     // which takes its part of a snapshot
-  // The number of commands of the stream that failed.
-  std::uint64_t stream_errors() const { return errors_; }
-  const LinkHistory& link_history() const { return link_history_; }
-  std::uint64_t parallel_writes() const { return parallel_.applied_commands(); }
+  // What INFO reports.
+  struct Figures {
+    std::uint64_t bytes_in, failed_commands, parallel_writes;
+    LinkHistory history;
+  };
+  Figures figures() const {
+    return {bytes_in_, errors_, parallel_.applied_commands(), link_history_};
+  }
 
  private:
   void on_connected() override;

@@ -240,8 +240,12 @@ class TestSite final : public Data {
     std::vector<store::Key> keys;
     for (const commands::KeyPosition& each : positions)
       keys.push_back(keyspace_.key(words[each.word]));
-    context_.expiry =
-        &session == &client_ ? commands::ExpiryMode::remove : commands::ExpiryMode::ignore;
+    // This is what the Runner of a site chooses.
+    const bool must_remove = has(found.spec->flags, commands::Flag::write) &&
+                             !has(found.spec->flags, commands::Flag::probes);
+    context_.expiry = &session != &client_ ? commands::ExpiryMode::ignore
+                      : must_remove        ? commands::ExpiryMode::remove
+                                           : commands::ExpiryMode::hide;
     resp::Output output;
     resp::ReplyWriter reply(output, session.protocol);
     commands::Call call{.words = words,
