@@ -85,6 +85,25 @@ Step restart_of(const Seen& member) {
       .kind = Step::Kind::restart, .text = "Restarting " + member.name + ".", .member = &member};
 }
 
+// A Sentinel that has just started gives no lease for the length of one, because it may have
+// promised that time to another server. Without the next Sentinel, the primary would lose its
+// lease.
+NextStep wait_for_leases(const View& view, const Seen& next) {
+  const Seen* const primary = first_where(
+      view, [](const Seen& member) { return member.leads() && member.facts.needs_lease; });
+  if (primary == nullptr) return std::nullopt;
+  const auto lease = primary->settings.find("primary-lease");
+  const std::int64_t lease_ms =
+      parse_int(lease == primary->settings.end() ? default_lease().value : lease->second)
+          .value_or(0);
+  const Seen* const young = first_where(view, [&](const Seen& member) {
+    return member.is_sentinel && &member != &next && member.is_up() &&
+           member.facts.uptime_s * 1000 <= lease_ms;
+  });
+  if (young == nullptr) return std::nullopt;
+  return make_step(Step::Kind::wait, "Waiting until {} gives leases again.", young->name);
+}
+
 // Replicas come first, then primaries, which hand their role over, and then Sentinels.
 NextStep restart_next(const View& view) {
   const std::vector<const Seen*> outdated = members_where(view, &Seen::is_outdated);
@@ -94,6 +113,7 @@ NextStep restart_next(const View& view) {
   });
   if (NextStep step = next.leads() ? mode_of(view).hand_over(view, next) : std::nullopt)
     return step;
+  if (NextStep step = next.is_sentinel ? wait_for_leases(view, next) : std::nullopt) return step;
   return restart_of(next);
 }
 

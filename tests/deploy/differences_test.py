@@ -2,6 +2,8 @@
 import os
 import signal
 import subprocess
+from itertools import pairwise
+from pathlib import Path
 
 from deploy.deploy_test import HOSTS, Shop
 from devkit.described import started_in
@@ -91,6 +93,17 @@ def test_the_internal_password_stays_while_a_member_logs_in_with_it(nodes: Nodes
         shop.restart()
         assert (said := shop.apply()).startswith("Nothing differs"), said
         assert len(shop.call(shop.primary(), "ACL", "GETUSER", "banyan")[3]) == 2  # with the mark
+
+
+def test_a_sentinel_is_restarted_only_when_the_previous_one_gives_leases(nodes: Nodes):
+    with Shop(nodes, copies=2) as shop:
+        shop.roll_out()
+        shop.restart()
+        # The 22nd field is the start of the process, in ticks of the clock.
+        starts = sorted(int(Path(f"/proc/{unit.pid()}/stat").read_text().split(") ")[1].split()[19])
+                        for unit in units_of(shop, "banyan-sentinel"))
+        lease = os.sysconf("SC_CLK_TCK")
+        assert [later - earlier > lease for earlier, later in pairwise(starts)] == [True, True]
 
 
 def test_a_restart_repairs_a_replica_that_cannot_log_in(nodes: Nodes):
