@@ -30,6 +30,11 @@ void Discovery::start() {
   if (deployment_.is_cluster) {
     cluster_.emplace(loop_, rng_, servers_, groups_, roles_, owner_);
     for (const Address& seed : deployment_.origins[0].servers) cluster_->add_seed(seed);
+    // While the URL is still right, the first question goes to its nodes, as in the first Router.
+    if (std::ranges::all_of(deployment_.origins[0].servers, [this](const Address& seed) {
+          return std::ranges::count(deployment_.known.members, seed) > 0;
+        }))
+      cluster_->refresh();
   } else {
     for (const Origin& origin : deployment_.origins) search_.add_group(origin);
   }
