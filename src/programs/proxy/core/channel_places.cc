@@ -5,17 +5,16 @@
 
 namespace banyan::proxy {
 
-using Way = client::Subscriber::Way;
-
 bool hears_all_groups(const client::Router& router) {
   return router.deployment().slots != 0 && !router.deployment().channel_slot;
 }
 
-std::vector<client::Place> find_places(const client::Router& router, Way way, Bytes name) {
+std::vector<client::Place> find_places(const client::Router& router, client::Subscriber::Way way,
+                                       Bytes name) {
+  using enum client::Subscriber::Way;
   std::vector<client::Place> places = client::find_channel_places(router, way, name);
-  const bool has_events = way == Way::pattern
-                              ? topology::may_match_events(name)
-                              : way == Way::channel && topology::is_event_channel(name);
+  const bool has_events = way == pattern ? topology::may_match_events(name)
+                                         : way == channel && topology::is_event_channel(name);
   if (hears_all_groups(router) || (router.is_cluster() && has_events))
     for (const client::Place place : router.group_places())
       if (place != places.front()) places.push_back(place);
