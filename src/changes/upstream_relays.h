@@ -4,8 +4,8 @@
 // target. The target has these changes already, so the stored position is void. To make this
 // visible, each relay notes in its progress which relays have written to its source.
 //
-// Vocabulary   The *id* of a relay stays the same for as long as its progress key exists. A *run* is
-//              one process of a relay, and is written as ID.TOKEN. The writer of a progress is
+// Vocabulary   The *id* of a relay stays the same for as long as its progress key exists. A *run*
+//              is one process of a relay, and is written as ID.TOKEN. The writer of a progress is
 //              ID.TOKEN.NUMBER, or TOKEN.NUMBER in the records of earlier versions.
 // Threads      None; pure functions.
 #pragma once

@@ -10,7 +10,8 @@
 // Invariants    At most one question to each site is outstanding.
 // Threads       Only the event loop's thread.
 // Failure       While the local site fails to answer, the wait goes on. It ends for another site
-//               that fails, and for a server of an earlier version, which does not know the question.
+//               that fails, and for a server of an earlier version, which does not know the
+//               question.
 #pragma once
 
 #include <map>

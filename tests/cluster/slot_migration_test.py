@@ -128,9 +128,8 @@ def test_all_databases_move(nodes: Nodes):
         source.call("CLUSTER", "SETSLOT", first, "MIGRATING", my_id(target))
         refusal = source.error_of("CLUSTER", "GETKEYSINSLOT", first, 10)
         assert "keys in databases other than 0" in refusal, "redis-cli would lose them"
-        as_valkey_cli = [("CONFIG", "GET", "cluster-databases"),
-                         ("CLUSTER", "GETKEYSINSLOT", first, 10)]
-        assert sorted(source.client().pipeline(as_valkey_cli)[1]) == [b"{x}", b"{x}copy"]
+        asked = [("CONFIG", "GET", "cluster-databases"), ("CLUSTER", "GETKEYSINSLOT", first, 10)]
+        assert sorted(source.client().pipeline(asked)[1]) == [b"{x}", b"{x}copy"], "as valkey-cli"
         source.call("CLUSTER", "SETSLOT", first, "STABLE")
         source.call("CONFIG", "SET", "rdb-key-save-delay", HELD_US)
         move(source, target, first, first)

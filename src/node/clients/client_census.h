@@ -1,9 +1,9 @@
 // ClientCensus: the figures of one worker's clients for INFO. A count looks only at the clients
 // that have been active since the previous one, so idle clients cost nothing.
 //
-// Invariants   A connection is *listed* from the moment when it runs a command or gets output, until
-//              a count finds it without input and output. The sum has the shares of all connections
-//              as they were last counted.
+// Invariants   A connection is *listed* from the moment when it runs a command or gets output,
+//              until a count finds it without input and output. The sum has the shares of all
+//              connections as they were last counted.
 // Threads      The worker's own, or any that is alone on the node.
 #pragma once
 

@@ -5,9 +5,9 @@
 //
 // How it works  SIGUSR1 starts the program again from its file, with the same arguments. The two
 //               processes share a MessageSocket. The listening sockets, the topologies and the
-//               known scripts are sent first. Once the successor serves, each client is sent at a moment when it has
-//               no request in progress. Only this process can decrypt its TLS connections, so those
-//               stay here, and the process exits when they have ended.
+//               known scripts are sent first. Once the successor serves, each client is sent at a
+//               moment when it has no request in progress. Only this process can decrypt its TLS
+//               connections, so those stay here, and the process exits when they have ended.
 // Threads       Only the main loop's thread uses it.
 // Failure       If the successor does not start, nothing changes. Clients without TLS that cannot
 //               leave within a minute are disconnected.

@@ -2,8 +2,8 @@
 // on, so that a subscriber receives each message once.
 //
 // How it works  Sharded groups do not forward messages to each other, and a script publishes on the
-//               group of its keys. Every channel is therefore subscribed on all groups. The nodes of
-//               a cluster forward all messages except keyspace events, so only the channels and
+//               group of its keys. Every channel is therefore subscribed on all groups. The nodes
+//               of a cluster forward all messages except keyspace events, so only the channels and
 //               patterns of events are subscribed on all primaries.
 // Threads       Only the worker's thread uses it.
 #pragma once
