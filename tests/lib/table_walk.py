@@ -12,7 +12,7 @@ SCRIPT = b"return redis.call('GET', KEYS[1] or '{t}string0')"
 LIBRARY = b"#!lua name=walk\nredis.register_function('f', function(keys) return #keys end)"
 ATTEMPTS_MAX = 400
 # The commands that create a key of each group. The key follows their first word.
-MAKERS = {
+MAKERS: dict[str, list[tuple]] = {
     "string": [("SET", 10)],
     "generic": [("RPUSH", 1, 0), ("PEXPIREAT", 4_102_444_800_000)],
     "bitmap": [("SET", "bits")],

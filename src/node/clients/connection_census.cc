@@ -1,8 +1,8 @@
-#include "node/clients/client_census.h"
-
+// How a ClientCensus looks into the connections, which keep their own records for it.
 #include <algorithm>
 
 #include "dispatch/client_state.h"
+#include "node/clients/client_census.h"
 #include "node/clients/connection.h"
 
 namespace banyan::node {
