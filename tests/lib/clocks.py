@@ -95,7 +95,7 @@ class WrongClock:
     def _add(self, line: tuple[int, int, float, int]) -> None:
         LINE.pack_into(self.file, COUNT.size + self.count * LINE.size, *line)
         self.count, self.line = self.count + 1, line
-        COUNT.pack_into(self.file, 0, self.count)
+        self.file[:COUNT.size] = COUNT.pack(self.count)  # pack_into() would first write zeros
 
     def run_at(self, speed: float, calendar_s: float = 0.0) -> None:
         """From a moment on that no server has seen yet, so that all agree."""
