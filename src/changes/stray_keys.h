@@ -20,7 +20,8 @@ class StrayKeys {
 
   void begin_search();
   void end_search();
-  // Returns false if the source has already been asked for this key of the target.
+  // Call this for each key that the scan of the target lists. It returns true if the source has
+  // not yet been asked whether it has that key.
   bool on_listed(const KeyView& key) { return asked_.insert(copy_of(key)).second; }
   void on_answer(const KeyView& key, bool is_stray);
 

@@ -9,9 +9,9 @@
 //               has to reach, and each reply gives the offset that it has reached.
 // Invariants    At most one question to each site is outstanding.
 // Threads       Only the event loop's thread.
-// Failure       While the local site fails to answer, the wait goes on. It ends for another site
-//               that fails, and for a server of an earlier version, which does not know the
-//               question.
+// Failure       If the local site does not answer, it is asked again. If another site does not
+//               answer, or runs an earlier version that does not know the question, the caller no
+//               longer waits for that site.
 #pragma once
 
 #include <map>

@@ -43,7 +43,8 @@ std::vector<std::string> loaded_modules(RemoteServer& redis) {
   return names;
 }
 
-// A key of a module ends the copy, but an index is no key and would be lost in silence.
+// The copy fails if it meets a key of a module. A search index is not a key, so the copy would
+// succeed without it, and the user would not learn that it is lost.
 Result<> check_indexes(RemoteServer& redis) {
   const auto indexes = redis.ask({"FT._LIST"});
   if (!indexes || indexes->items.empty()) return {};
