@@ -87,7 +87,7 @@ banyan_folder(protocols/storage log config base)
 banyan_folder(node dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
   resp config net os base
   BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server")
-target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto)
+target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto zstd)
 banyan_folder(changes client replication persist json resp base BATCHES ". sources")
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)

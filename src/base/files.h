@@ -26,6 +26,10 @@ class File {
   virtual Result<> seek(std::uint64_t position) = 0;
 };
 
+struct DiskSpace {
+  std::uint64_t size = 0, free = 0;
+};
+
 class Files {
  public:
   virtual ~Files() = default;
@@ -47,6 +51,8 @@ class Files {
   virtual Result<> make_directories(const std::string& path) = 0;
   virtual Result<std::vector<std::string>> list(const std::string& directory) = 0;  // sorted names
   virtual Result<> sync_directory(const std::string& path) = 0;
+  // Both figures are 0 if the directory cannot be written, or if its files would take memory.
+  virtual DiskSpace disk_space(const std::string&) { return {1ULL << 50, 1ULL << 50}; }
   virtual Result<std::string> working_directory() = 0;
   virtual Result<> change_directory(const std::string& path) = 0;
 };

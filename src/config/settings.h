@@ -62,7 +62,8 @@ struct Replication {
   std::int64_t diskless_sync_replicas_max = 0;
   DisklessLoad diskless_load = DisklessLoad::disabled;
   bool dual_channel = false;
-  std::int64_t backlog_bytes = 1024 * 1024;
+  std::int64_t backlog_bytes = 1024 * 1024, backlog_disk_bytes = 0;
+  bool compression = false;
   std::chrono::seconds backlog_ttl{3600};                         // 0 = keep for ever
   std::int64_t dropped_writes_bytes_max = std::int64_t{1} << 30;  // 0 = save none
   std::int64_t min_replicas_to_write = 0;

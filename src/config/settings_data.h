@@ -41,6 +41,7 @@ struct Persistence {
 struct Memory {
   std::int64_t max_bytes = 0;  // 0 = no limit
   bool is_automatic = false;
+  std::int64_t budget_bytes = 0;  // 0 = the memory of the container or the machine
   EvictionPolicy policy = EvictionPolicy::no_eviction;
   int samples = 5, eviction_tenacity = 10;
   std::int64_t clients_max = 0;  // bytes for all clients together; negative: per cent of max_bytes

@@ -27,9 +27,14 @@ constexpr Setting kTable[] = {
          "`maxmemory-policy`, or refuses writes that need memory; 0 sets no limit."},
     {.name = "maxmemory-auto",
      .kind = boolean<In<&Memory::is_automatic>>(),
-     .summary = "Derives the memory limit from the memory of the container or the machine, leaving "
-                "room for buffers and a full synchronisation. If `maxmemory` is set too, the lower "
-                "limit applies."},
+     .summary = "Derives the memory limit from `memory-budget`, of which the data get about three "
+                "quarters. If `maxmemory` is set too, the lower limit applies."},
+    {.name = "memory-budget",
+     .kind = integer<In<&Memory::budget_bytes>>(0, kInt64Max, Notation::memory),
+     .extreme = {1, 16 * 1024 * 1024},
+     .summary = "The memory that the whole process may use; 0 stands for the memory of the "
+                "container or the machine. Snapshots, slot moves and replication [continue on "
+                "disk](memory.md#data-in-transit) when they would exceed it."},
     {.name = "maxmemory-policy",
      .kind = choice<In<&Memory::policy>>(kPolicies),
      .summary = "Selects the keys that are evicted when `maxmemory` is reached: the least recently "
@@ -53,7 +58,7 @@ constexpr Setting kTable[] = {
      .summary = "Limits the memory that the buffers of all clients may use together, in bytes or "
                 "as a percentage of `maxmemory`. Above the limit, the clients that use the most "
                 "are disconnected. 0 sets no limit, except that with `maxmemory-auto` it means "
-                "half of the derived memory limit."},
+                "a share of `memory-budget`."},
     {.name = "lfu-log-factor",
      .kind = integer<In<&Memory::lfu_log_factor>>(0, kIntMax),
      .extreme = {0, 100},

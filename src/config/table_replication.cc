@@ -120,8 +120,9 @@ constexpr Setting kTable[] = {
     {.name = "repl-diskless-load",
      .kind = choice<In<&Replication::diskless_load>>(kDisklessLoad),
      .flags = Flag::denied_while_loading,
-     .summary = "No effect: a replica always loads the new data in addition to its old data, and "
-                "discards the old data afterwards."},
+     .summary =
+         "No effect: `memory-budget` decides whether a replica loads the new data beside its "
+         "old data, or stores them on disk first."},
     {.name = "dual-channel-replication-enabled",
      .kind = boolean<In<&Replication::dual_channel>>(),
      .effect = Effect::none,
@@ -131,6 +132,16 @@ constexpr Setting kTable[] = {
      .extreme = {16 * 1024, 64 * 1024},
      .summary = "Bytes of recent writes kept for replicas that reconnect, so that they need no "
                 "full synchronisation."},
+    {.name = "repl-backlog-disk-size",
+     .kind =
+         integer<In<&Replication::backlog_disk_bytes>>(0, std::int64_t{1} << 60, Notation::memory),
+     .extreme = {0, 1024 * 1024},
+     .summary = "Bytes of older writes that continue the backlog in temporary files in `dir`. They "
+                "do not survive a restart."},
+    {.name = "repl-compression",
+     .kind = boolean<In<&Replication::compression>>(),
+     .summary = "Makes this server, while it is a replica, ask its primary to compress the "
+                "snapshot and the stream with Zstandard. Other products ignore the request."},
     {.name = "repl-backlog-ttl",
      .kind = integer<In<&Replication::backlog_ttl>>(0, kIntMax),
      .extreme = {1, 10},

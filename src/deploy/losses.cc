@@ -12,17 +12,19 @@ namespace banyan::deploy {
 namespace {
 
 MemoryLimit present_limit(const Seen& server) {
-  return limit_of(server.settings, server.figure("total_system_memory"));
+  return limit_of(server.settings, server.figure("total_system_memory"),
+                  server.figure("dir_disk_size"));
 }
 
 // A pod that is replaced gets the size that is described.
 MemoryLimit limit_to_come(const View& view, const Seen& server) {
   const std::int64_t container = view.description.container_bytes;
   const bool is_replaced = server.is_outdated && view.description.machines.empty();
-  return limit_of(settings_to_come(view, server), !is_replaced
-                                                      ? server.figure("total_system_memory")
-                                                  : container != 0 ? container
-                                                                   : MemoryLimit::kNone / 100);
+  return limit_of(settings_to_come(view, server),
+                  !is_replaced     ? server.figure("total_system_memory")
+                  : container != 0 ? container
+                                   : MemoryLimit::kNone / 100,
+                  server.figure("dir_disk_size"));
 }
 
 std::int64_t counted_bytes(const Seen& server) {

@@ -12,14 +12,15 @@ bool MemoryLimit::is_tighter_than(const MemoryLimit& before) const {
          evicts > before.evicts || (is_unknown && !before.is_unknown);
 }
 
-MemoryLimit limit_of(const SettingValues& values, std::int64_t total) {
+MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64_t disk) {
   const auto value = [&](Bytes name) {
     return values.contains(name) ? std::string(value_in(values, name)) : default_of(name)->value;
   };
   config::Memory memory;
   memory.max_bytes = parse_int(value("maxmemory")).value_or(0);
   memory.is_automatic = value("maxmemory-auto") == "yes";
-  const std::int64_t bytes = node::memory_budget(memory, total).limit;
+  memory.budget_bytes = parse_int(value("memory-budget")).value_or(0);
+  const std::int64_t bytes = node::memory_budget(memory, {total, disk}).limit;
   const std::string policy = value("maxmemory-policy");
   using Evicts = MemoryLimit::Evicts;
   return {

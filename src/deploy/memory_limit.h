@@ -11,8 +11,8 @@
 namespace banyan::deploy {
 
 // The backlog is among them, because it takes its room from the keys.
-inline constexpr std::array<Bytes, 4> kLimitSettings = {"maxmemory", "maxmemory-auto",
-                                                        "maxmemory-policy", "repl-backlog-size"};
+inline constexpr std::array<Bytes, 5> kLimitSettings = {
+    "maxmemory", "maxmemory-auto", "maxmemory-policy", "memory-budget", "repl-backlog-size"};
 inline bool is_limit_setting(Bytes name) { return std::ranges::count(kLimitSettings, name) > 0; }
 
 struct MemoryLimit {
@@ -27,7 +27,9 @@ struct MemoryLimit {
   bool is_tighter_than(const MemoryLimit& before) const;
 };
 
-// `total` is the memory of the server's machine or container, or 0 if that is not known.
-MemoryLimit limit_of(const SettingValues& values, std::int64_t total);
+// `total` is the memory of the server's machine or container, or 0 if that is not known. `disk` is
+// the size of its disk; a server of an earlier version reports none, and derives its limit as if it
+// had none.
+MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64_t disk = 0);
 
 }  // namespace banyan::deploy

@@ -82,19 +82,19 @@ TEST(Stream, that_brings_what_does_not_replicate_is_not_obeyed) {
   EXPECT_EQ(link.state, nullptr);
 }
 
-TEST(Stream, of_a_slot_move_does_not_search_for_a_key_to_evict_with_each_write) {
+TEST(Stream, of_a_slot_move_is_refused_before_it_searches_for_a_key_to_evict) {
   struct NothingMayGo final : MemoryLimit {
     bool make_room(Dispatcher&) override { return ++searches, false; }
-    bool is_full(Instant) const override { return searches > 0; }
+    bool is_full(Instant) const override { return true; }
+    Result<> admit_import(Dispatcher&) override { return fail(Errc::custom, "OOM no room"); }
     int searches = 0;
   } limit;
   TestNode node;
   node.shared.memory_limit = &limit;
   node.worker().dispatcher.memory().limit(true);
   node.worker().client(2).session.imports_slots = true;
-  for (int i = 0; i < 3; ++i) (void)node.send(2, "INCR k");
-  EXPECT_EQ(limit.searches, 1);
-  EXPECT_EQ(node.send(1, "GET k"), "$1\r\n3\r\n");
+  EXPECT_EQ(node.send(2, "INCR k"), "-OOM no room\r\n");
+  EXPECT_EQ(limit.searches, 0);
 }
 
 }  // namespace

@@ -103,12 +103,10 @@ Result<> Dispatcher::judge_urgent(const Session& session, const Request& request
 Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_queued) {
   scripts_->set_memory_full(false);
   const bool needs_memory = is_queued || has(flags, Flag::deny_oom);
+  if (session.imports_slots && needs_memory && shared_.memory_limit != nullptr)
+    TRY_DO(shared_.memory_limit->admit_import(*this));
   if (!lacks_memory(needs_memory || has(flags, Flag::may_replicate) ? Flag::deny_oom : flags))
     return {};
-  // The keys of a slot that is being imported are always accepted, and cannot be evicted yet. If no
-  // other key can be evicted, leave the next search to the periodic one instead of searching for
-  // each imported key.
-  if (session.imports_slots && shared_.memory_limit->is_full(host_.host_loop().now())) return {};
   if (shared_.memory_limit->make_room(*this)) return {};
   if (needs_memory && session.is_client()) return fail(Errc::oom);
   scripts_->set_memory_full(true);

@@ -22,6 +22,9 @@ class MemoryLimit {
   virtual bool make_room(Dispatcher& dispatcher) = 0;
   // Whether make_room() would fail. Evicts nothing. Any worker, inside the gate.
   virtual bool is_full(Instant now) const = 0;
+  // Before a write of a node that sends us slots. It fails shortly before memory is full, so that
+  // the move ends while the clients of this node can still write.
+  virtual Result<> admit_import(Dispatcher& dispatcher) = 0;
 
  protected:
   ~MemoryLimit() = default;

@@ -45,6 +45,7 @@ class SentinelDriver;
 class Shutdown;
 class SlowLog;
 class Snapshots;
+class Transit;
 class Worker;
 struct Restored;
 
@@ -125,6 +126,7 @@ class Node : public commands::NodeBase, public NodeHooks {
   Certificates& certificates() { return *parts_.certificates; }
   SlowLog& slow_log() { return *parts_.slow_log; }
   Snapshots& snapshots() { return *parts_.snapshots; }
+  Transit& transit() { return *parts_.transit; }
 
   // The port that replicas and Sentinels announce.
   std::uint16_t replication_port() const {
@@ -160,6 +162,7 @@ class Node : public commands::NodeBase, public NodeHooks {
     Shutdown* shutdown = nullptr;
     SlowLog* slow_log = nullptr;
     Snapshots* snapshots = nullptr;
+    Transit* transit = nullptr;
   };
 
   Env& env_;

@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <linux/limits.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 #include <algorithm>
@@ -270,6 +272,15 @@ Result<std::string> KernelFiles::working_directory() {
   std::string path = std::filesystem::current_path(error).string();
   if (error) return io_error("working directory", error.value());
   return path;
+}
+
+DiskSpace KernelFiles::disk_space(const std::string& directory) {
+  struct statfs system {};
+  if (::statfs(directory.c_str(), &system) != 0 || ::access(directory.c_str(), W_OK) != 0 ||
+      system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC)
+    return {};
+  const auto unit = static_cast<std::uint64_t>(system.f_frsize);
+  return {.size = system.f_blocks * unit, .free = system.f_bavail * unit};
 }
 
 Result<> KernelFiles::change_directory(const std::string& path) {

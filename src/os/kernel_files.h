@@ -30,6 +30,7 @@ class KernelFiles final : public Files {
   Result<> make_directories(const std::string& path) override;
   Result<std::vector<std::string>> list(const std::string& directory) override;
   Result<> sync_directory(const std::string& path) override;
+  DiskSpace disk_space(const std::string& directory) override;
   Result<std::string> working_directory() override;
   Result<> change_directory(const std::string& path) override;
 };

@@ -93,11 +93,21 @@ OPTIONS = [
         Option("defragmenting", excludes="with-previous-banyan from-previous-banyan", own_lines=(
             "maxmemory-auto yes", "active-defrag-ignore-bytes 1",
             "active-defrag-threshold-lower 0")),
+        # Nothing is spare in this budget, so all that is in transit goes to disk soon.
+        Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
+               own_lines=("memory-budget 16mb",)),
     ]),
     Table("backlog", [
         Option("default-backlog", weight=2),
         Option("small-backlog", lines=("repl-backlog-size 16kb",),
                own_lines=("active-backlog-size 16kb",)),
+        Option("backlog-on-disk", excludes="with-previous-banyan from-previous-banyan",
+               lines=("repl-backlog-size 16kb",), own_lines=("repl-backlog-disk-size 64mb",)),
+    ]),
+    Table("compression", [
+        Option("uncompressed", weight=3),
+        Option("compressed", excludes="with-previous-banyan from-previous-banyan",
+               own_lines=("repl-compression yes",)),
     ]),
     Table("journal", [
         Option("journal-on-disk", weight=2),

@@ -1,5 +1,7 @@
 """Slots that move whole: CLUSTER MIGRATESLOTS, between real nodes, while clients write."""
 
+import resource
+
 from cluster.cluster_test import Writer
 from lib.cluster import ClusterClient, make_cluster, my_id, slot_of, table, wait_ok
 from lib.load import fill_filters
@@ -272,7 +274,9 @@ def test_a_slow_copy_keeps_only_what_concerns_it(nodes: Nodes):
     assert moves(source)[0]["state"] == "snapshotting"
     assert int(source.info("memory")["used_memory"]) - before < 50_000_000
     source.call("CONFIG", "SET", "client-output-buffer-limit", "replica 4mb 0 0")
-    source.call("SET", names[0], "x" * 10_000_000)
+    resource.prlimit(source.pid, resource.RLIMIT_FSIZE, (2**20, 2**20))  # or the disk takes them
+    for _ in range(2):
+        source.call("SET", names[0], "x" * 10_000_000)
     assert "client-output-buffer-limit" in wait_over(source, "failed")["message"]
 
 

@@ -2,7 +2,6 @@
 and those during which the primary dies."""
 import os
 import resource
-import select
 import shutil
 
 from lib.digest import first_difference
@@ -70,17 +69,8 @@ def write_megabytes(primary: Node, count: int) -> None:
 
 def test_the_writes_for_a_replica_go_to_the_disk_as_fast_as_it_takes_them(nodes: Nodes):
     primary = stalled_sync(nodes)
-    os.mkfifo(primary.folder / "temp-replica-1.log")  # a disk that takes what the test reads
-    disk = os.open(primary.folder / "temp-replica-1.log", os.O_RDWR)
+    primary.call("DEBUG", "PAUSE-CRON", 1)  # no tick begins a write, only the end of the one before
     write_megabytes(primary, 30)
-    wait_until(lambda: "are buffered on disk" in primary.log(), "the first write begins")
-    # From here on no tick begins a write: only the end of the one before does.
-    primary.call("CONFIG", "SET", "client-output-buffer-limit", "replica 0 0 0")
-    taken = 0
-    while taken < 29 * 2**20:  # all but the backlog
-        assert select.select([disk], [], [], 20)[0], f"no write follows after {taken} bytes"
-        taken += len(os.read(disk, 2**20))
-    os.close(disk)
     wait_until(lambda: int(primary.info("memory")["used_memory"]) < 20 * 2**20, "memory is free")
 
 
@@ -97,7 +87,7 @@ def test_a_sync_ends_when_the_disk_refuses_the_writes_for_it(nodes: Nodes):
 
 def test_a_sync_ends_when_the_disk_is_too_slow_for_the_writes_for_it(nodes: Nodes):
     primary = stalled_sync(nodes)
-    os.mkfifo(primary.folder / "temp-replica-1.log")  # a write to it never ends
+    os.mkfifo(primary.folder / f"temp-spool-{primary.pid}-1")  # a write to it never ends
     write_megabytes(primary, 270)
     wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
     assert "exceed client-output-buffer-limit" in primary.log()

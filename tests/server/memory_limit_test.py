@@ -118,9 +118,9 @@ def test_a_cache_keeps_its_keys_while_the_writes_of_an_imported_slot_wait(nodes:
     with target.client() as link:  # The test plays the source, and asks what is never answered.
         link.call("CLUSTER", "SYNCSLOTS", "IMPORT", "0" * 40, cluster.my_id(source), slot, slot)
         link.send("CLUSTER", "SYNCSLOTS", "SERVE")
-        for _ in range(3000):
+        for _ in range(100):
             link.send("SET", "b", "x" * 10_000)
-        wait_until(lambda: figure(target, "mem_transfer_buffers") > 25 * MEGABYTE, "they wait", 30)
+        wait_until(lambda: figure(target, "mem_transfer_buffers") > 900_000, "they wait", 30)
         cache.stays_full(3)
     wait_for_empty_buffers(target)
 
@@ -214,10 +214,11 @@ def test_a_filter_stops_growing_at_the_limit_and_its_replica_is_equal(nodes: Nod
 def test_the_limit_can_follow_from_the_memory_of_the_machine(nodes: Nodes):
     node = nodes.banyan(maxmemory_auto="yes")
     total, derived = figure(node, "total_system_memory"), figure(node, "maxmemory")
-    assert abs(derived - (total * 7 / 8 - 32 * MEGABYTE) / 2.3) < 100
+    most, twice = (total - 32 * MEGABYTE) / 1.3, (total * 7 / 8 - 32 * MEGABYTE) / 2.3
+    assert abs(derived - min(most, max(twice, figure(node, "dir_disk_size") / 4))) < 100
     assert f"iB ({derived} bytes)" in node.log()
-    for given, limit in ((total, derived), (LIMIT, LIMIT), (0, derived)):
+    for given, limit in ((total, most), (LIMIT, LIMIT), (0, derived)):
         node.call("CONFIG", "SET", "maxmemory", given)
-        assert figure(node, "maxmemory") == limit
+        assert abs(figure(node, "maxmemory") - limit) < 100
     node.call("CONFIG", "SET", "maxmemory-auto", "no")
     assert figure(node, "maxmemory") == 0

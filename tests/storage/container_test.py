@@ -23,7 +23,7 @@ def write(node: Node, size: int, megabytes: int) -> None:
 def test_a_cache_is_replaced_during_a_full_sync_that_stalls(nodes: Nodes):
     with contained(nodes, CONTAINER, **CACHE) as node, node.client() as link:
         assert figure(node, "total_system_memory") == CONTAINER
-        write(node, 2400, 50)
+        write(node, 2400, 110)
         link.call("REPLCONF", "capa", "eof", "capa", "psync2")
         link.send("PSYNC", "?", -1)
         wait_until(lambda: figure(node, "mem_transfer_buffers") > MEGABYTE, "the sync stalls", 30)
@@ -32,11 +32,11 @@ def test_a_cache_is_replaced_during_a_full_sync_that_stalls(nodes: Nodes):
         assert node.call("DBSIZE") > 1000
 
 
-def test_a_full_replica_loads_a_second_copy(nodes: Nodes):
+def test_a_full_replica_loads_other_data(nodes: Nodes):
     with contained(nodes, CONTAINER, **CACHE) as primary, \
             contained(nodes, CONTAINER, **CACHE) as replica:
-        write(primary, 5000, 50)
-        write(replica, 2400, 50)
+        write(primary, 5000, 110)
+        write(replica, 2400, 110)
         assert figure(replica, "evicted_keys") > 0
         replica.follow(primary, within_s=90)
         nodes.wait_in_step(primary, replica)
@@ -65,4 +65,4 @@ def test_a_script_that_needs_more_than_the_container_gets_an_error(nodes: Nodes)
 
 
 test_a_cache_is_replaced_during_a_full_sync_that_stalls.limit_s = 180
-test_a_full_replica_loads_a_second_copy.limit_s = 180
+test_a_full_replica_loads_other_data.limit_s = 180

@@ -45,7 +45,7 @@ void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots,
     pack_state(sender, Instant::max());
     sender.first_part_min = sender.bytes;
   }
-  sender.walk = std::make_unique<RdbWalk>(node.keyspace(), options, context_.data.now());
+  sender.walk = std::make_unique<RdbWalk>(node, options, context_.data.now());
   sender.walk->add_target(sender);
   ask(client);
 }
@@ -95,6 +95,7 @@ bool SlotSenders::on_turn() {
       });
     else if (sender.walk != nullptr)
       more = step(sender) || more;
+    if (std::exchange(sender.has_failed, false)) end(sender);
     if (sender.asking &&
         (sender.bytes >= kPartBytes || sender.has_ended || now >= sender.asked_at + kPartWaitMax)) {
       context_.data.run_and_measure([&] { send(sender); });

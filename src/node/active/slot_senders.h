@@ -40,6 +40,7 @@ class SlotSenders {
   struct Sender final : RdbTarget {
     void on_chunk(const Chunk& chunk) override;
     void on_end() override { has_ended = true; }
+    void on_failure(const Error&) override { has_failed = true; }
     std::size_t bytes_behind() const override { return bytes; }
 
     std::uint64_t client = 0;  // 0 once the client has moved on to another slot
@@ -53,7 +54,7 @@ class SlotSenders {
     std::string state;
     std::size_t first_part_min = 0;  // version 2 of the protocol needs the state in one part
     std::shared_ptr<store::Charge> stepped, state_bytes;
-    bool has_ended = false;
+    bool has_ended = false, has_failed = false;
     std::optional<DeferredReply> asking;
     Instant asked_at{};
     std::shared_ptr<store::Charge> unsent;

@@ -68,7 +68,11 @@ std::string aof_lines(Node& node) {
 }
 
 std::string loading_lines(Node& node) {
-  const Persistence::LoadStats load = node.persistence().load_stats();
+  Persistence::LoadStats load = node.persistence().load_stats();
+  if (const IncomingSnapshot* const snapshot = node.replication().upstream().incoming())
+    load = {.started = snapshot->loading_since(),
+            .bytes_total = snapshot->bytes(),
+            .bytes_read = snapshot->bytes_loaded()};
   const Duration elapsed = node.main_worker().loop().now() - load.started;
   const auto share = load.bytes_total > 0 ? static_cast<double>(load.bytes_read) /
                                                 static_cast<double>(load.bytes_total)
@@ -90,7 +94,8 @@ std::string loading_lines(Node& node) {
 
 std::string persistence_info(Node& node) {
   const RdbWalk* walk = node.snapshots().walk();
-  const bool loading = node.persistence().is_loading();
+  const Upstream& upstream = node.replication().upstream();
+  const bool loading = node.persistence().is_loading() || upstream.link().is_replacing();
   std::string out = fmt::format(
       "loading:{}\r\n"
       "async_loading:{}\r\n"
@@ -100,7 +105,7 @@ std::string persistence_info(Node& node) {
       "current_fork_perc:0.00\r\n"
       "current_save_keys_processed:{}\r\n"
       "current_save_keys_total:{}\r\n",
-      loading ? 1 : 0, node.replication().upstream().is_loading() ? 1 : 0,
+      loading ? 1 : 0, upstream.incoming() != nullptr && !loading ? 1 : 0,
       walk != nullptr ? walk->keys_done() : 0, walk != nullptr ? walk->keys_total() : 0);
   out += save_lines(node);
   out += aof_lines(node);

@@ -11,6 +11,7 @@
 #include "node/storage/aof.h"
 #include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
+#include "node/storage/transit.h"
 
 namespace banyan::node {
 
@@ -139,6 +140,18 @@ std::string limit_lines(const config::Settings& all, std::uint64_t limit) {
                      config::to_text(*config::find_setting("maxmemory-policy"), all));
 }
 
+std::string budget_lines(Node& node) {
+  const std::int64_t budget = node.eviction().budget().total;
+  Transit& transit = node.transit();
+  return fmt::format(
+      "memory_budget:{}\r\ndir_disk_size:{}\r\ntransit_memory:{}\r\ntransit_memory_room:{}\r\n"
+      "transit_disk_bytes:{}\r\ntransit_disk_written_bytes:{}\r\ntransit_write_pauses:{}\r\n"
+      "transit_failures:{}\r\n",
+      budget == MemoryBudget::kUnknown ? 0 : budget, node.eviction().machine().disk,
+      transit.held_bytes(), transit.room(), transit.spool().disk_bytes(),
+      transit.spool().written_bytes(), transit.holds(), transit.spool().losses());
+}
+
 std::string ratio_lines(const MemoryFigures& m) {
   const auto [fragmentation, fragmentation_bytes] = m.fragmentation();
   const auto [rss, rss_bytes] = m.allocator_rss();
@@ -157,7 +170,7 @@ std::string ratio_lines(const MemoryFigures& m) {
 std::string memory_info(Node& node) {
   const MemoryFigures m = memory_figures(node);
   return used_lines(m) + script_lines(node, m) + limit_lines(node.settings(), m.limit) +
-         ratio_lines(m) +
+         budget_lines(node) + ratio_lines(m) +
          fmt::format(
              "mem_not_counted_for_evict:{}\r\nmem_replication_backlog:{}\r\n"
              "mem_total_replication_buffers:{}\r\nmem_clients_slaves:{}\r\n"

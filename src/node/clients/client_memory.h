@@ -30,6 +30,7 @@ class ClientMemory final : public ClientTotal {
   void set_limit(std::uint64_t bytes);
   void add(std::uint64_t bytes) override { total_.fetch_add(bytes, std::memory_order_relaxed); }
   void check(WorkerBase& worker) override;
+  std::int64_t total() const { return static_cast<std::int64_t>(total_.load()); }
 
  private:
   bool is_over() const {

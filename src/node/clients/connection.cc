@@ -106,6 +106,9 @@ void Connection::receive_more() {
   if (closing_) return;
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
+  // A node that sends us slots can keep its writes on disk while this one compares the copies.
+  if (blocked_ && session_.imports_slots && pending().size() > kReadAtOnceMax)
+    stream_->watch_readable(false);
   if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending(), true);
 }
 
@@ -420,6 +423,7 @@ void Connection::retry() {
   session_.last_used = worker_.loop().now();  // it could do nothing while it was blocked
   session_.unblock = nullptr;
   if (closing_) return;
+  if (session_.imports_slots && !yielding_) stream_->watch_readable(true);
   if (pending_.empty()) return flush_later();
   run(pending(), true);
 }

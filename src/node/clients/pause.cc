@@ -9,9 +9,9 @@ namespace banyan::node {
 using dispatch::PauseKind;
 
 namespace {
-constexpr std::string_view kReasons[] = {"client_pause", "shutdown_in_progress",
+constexpr std::string_view kReasons[] = {"client_pause",         "shutdown_in_progress",
                                          "failover_in_progress", "slot_migration_in_progress",
-                                         "waiting_for_replicas"};
+                                         "waiting_for_replicas", "memory_budget"};
 }
 
 void Pause::begin(PausePurpose purpose, Instant now, Duration length, PauseKind kind) {

@@ -24,6 +24,7 @@ enum class PausePurpose : std::uint8_t {
   failover,
   slot_migration,
   restart,
+  memory,
 };
 
 class Pause {
@@ -60,7 +61,7 @@ class Pause {
   void on_timer();
 
   Node& node_;
-  std::array<One, 5> all_;
+  std::array<One, 6> all_;
   TimerId timer_ = TimerId::none;
 };
 

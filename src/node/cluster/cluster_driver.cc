@@ -22,7 +22,7 @@ NodeId fresh_id(Env& env) { return NodeId::parse(random_hex(env, NodeId::kBytes)
 bool may_take_over(Node& node) {
   const config::Settings& s = node.settings();
   if (s.cluster.replica_no_failover || s.replication.priority == 0 ||
-      !node.policy().failed_write.empty())
+      !node.policy().failed_write.empty() || node.policy().loading)
     return false;
   if (s.replication.needs_quorum()) return node.replication().quorum().is_voter();
   return quorum::epoch_of(node.log_history().now().id.text()) == 0;

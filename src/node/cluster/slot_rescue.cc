@@ -42,7 +42,7 @@ void SlotRescue::begin() {
   options.encoding = {};
   options.encoding.format = node_.settings().persistence.rdb_format;
   node_.main_worker().alone(
-      [&] { walk_ = std::make_unique<RdbWalk>(node_.keyspace(), options, env.unix_ms()); });
+      [&] { walk_ = std::make_unique<RdbWalk>(node_, options, env.unix_ms()); });
   constexpr std::uint64_t kSerial = 0;  // of the temporary file; those of snapshots begin with 1
   writer_ = std::make_unique<ChunkWorker<std::string>>(
       node_,

@@ -4,6 +4,7 @@
 
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
+#include "node/replication/compressed_stream.h"
 
 namespace banyan::node {
 
@@ -15,12 +16,13 @@ constexpr std::size_t kPumpBytesMax = 512 * 1024;
 constexpr std::size_t kRequestBytesMax = 64 * 1024;  // a replica says little
 }  // namespace
 
-Feed::Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, FeedOwner& owner,
-           Connection::Handover client)
+Feed::Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, LogOnDisk& disk,
+           FeedOwner& owner, Connection::Handover client)
     : id_(id),
       worker_(worker),
       logger_(logger),
       log_(log),
+      disk_(disk),
       owner_(owner),
       stream_(std::move(client.stream)),
       core_(std::move(client.core)),
@@ -28,6 +30,8 @@ Feed::Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, Feed
       pending_(std::move(client.pending)) {
   session_.kind = commands::SessionKind::replica;
   stream_->attach(worker_.loop(), *this);
+  if (core_->profile().capa_zstd)
+    stream_ = compress_writes({std::move(stream_), worker_.loop(), *this, bytes_out_});
 }
 
 std::string Feed::describe(Instant now) const {
@@ -37,9 +41,9 @@ std::string Feed::describe(Instant now) const {
                           .flags = "S",
                           .events = blocked_ ? "rw" : "r",
                           .input_bytes = pending_.size(),
-                          .output_bytes = lag_bytes(),
-                          .output_capacity = lag_bytes(),
-                          .memory_bytes = sizeof(Feed) + pending_.capacity() + lag_bytes()},
+                          .output_bytes = lag_in_memory(),
+                          .output_capacity = lag_in_memory(),
+                          .memory_bytes = sizeof(Feed) + pending_.capacity() + lag_in_memory()},
                          now);
 }
 
@@ -67,18 +71,17 @@ void Feed::carry_out() {
             [&](const feed::SendNewline&) { send("\n"); },
             [&](const feed::RequestSnapshot&) { owner_.request_snapshot(*this); },
             [&](const feed::KeepLog& a) {
-              reader_ = log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
+              reader_ = LogCursor::open(disk_, log::offset_before(log::ByteNumber(a.from)));
               if (reader_ == nullptr)
                 close("the backlog no longer holds the writes that the replica needs");
             },
             [&](const feed::SendSnapshotFile&) { send_file(); },
             [&](const feed::StartStream& a) {
               if (reader_ == nullptr)
-                reader_ = log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
+                reader_ = LogCursor::open(disk_, log::offset_before(log::ByteNumber(a.from)));
               if (reader_ == nullptr)
                 return close("the backlog no longer holds the writes that the replica needs");
-              CHECK(disk_ != nullptr ||
-                    reader_->position() == log::offset_before(log::ByteNumber(a.from)));
+              CHECK(reader_->position() == log::offset_before(log::ByteNumber(a.from)));
               streaming_ = true;
               flush();
             },
@@ -105,6 +108,18 @@ void Feed::close(Bytes reason) {
 
 std::size_t Feed::lag_bytes() const {
   return queue_bytes_ + (reader_ != nullptr ? static_cast<std::size_t>(reader_->lag_bytes()) : 0);
+}
+
+std::size_t Feed::lag_in_memory() const {
+  return queue_bytes_ +
+         (reader_ != nullptr ? static_cast<std::size_t>(reader_->lag_in_memory()) : 0);
+}
+
+void Feed::give_up(Bytes reason) {
+  if (over_) return;
+  logger_.warning("Replica {} must restart its synchronisation, because {}.", core_->name(),
+                  reason);
+  close(reason);
 }
 
 void Feed::send(std::string text) {
@@ -152,7 +167,7 @@ void Feed::read_file() {
 bool Feed::write(Bytes bytes, std::size_t* sent) {
   const IoResult result = stream_->write(bytes);
   *sent = result.status == IoResult::Status::ok ? result.count : 0;
-  bytes_out_ += *sent;
+  if (!core_->profile().capa_zstd) bytes_out_ += *sent;
   if (result.status == IoResult::Status::ok) return true;
   if (result.status == IoResult::Status::would_block) {
     blocked_ = true;
@@ -192,66 +207,15 @@ void Feed::flush() {
   if (!over_ && streaming_) pump();
 }
 
-void Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
-  if (reader_ == nullptr || reader_->is_cut_off()) return;
-  if (disk_ == nullptr) {
-    logger_.notice(
-        "Replica {} lags during its synchronisation, so the writes that it still needs are "
-        "buffered on disk.",
-        core_->name());
-    disk_ = std::make_unique<LogOnDisk>(worker_.loop(), worker_.files(), path,
-                                        worker_.shared().keyspace.snapshots().memory());
-  }
-  write_to_disk(left);
-}
-
-// Each write begins when the one before has ended, so the disk sets the pace.
-void Feed::write_to_disk(std::int64_t left) {
-  if (over_ || reader_->is_cut_off()) return;
-  if (disk_->has_failed()) {
-    logger_.warning(
-        "Replica {} must restart its synchronisation, because the writes that it still needs "
-        "cannot be buffered on disk. Check the free space in 'dir'.",
-        core_->name());
-    return close("its pending writes cannot be buffered on disk");
-  }
-  disk_->take(*reader_, left, [this, left] {
-    const Worker::Inside inside(worker_);
-    write_to_disk(left);
-  });
-}
-
-// True when the log is next.
-bool Feed::send_from_disk() {
-  for (std::size_t total = 0; total < kPumpBytesMax && !blocked_;) {
-    if (from_disk_.empty()) from_disk_ = disk_->read(kFileQueueBytesMax);
-    if (disk_->has_failed()) {
-      close("its pending writes cannot be read from disk");
-      return false;
-    }
-    if (from_disk_.empty()) break;
-    std::size_t sent = 0;
-    if (!write(from_disk_, &sent)) return false;
-    from_disk_.erase(0, sent);
-    total += sent;
-  }
-  if (from_disk_.empty() && disk_->is_empty()) {
-    disk_.reset();
-    return true;
-  }
-  blocked_ = true;  // go on when the socket has had its turn
-  stream_->watch_writable(true);
-  return false;
-}
-
 void Feed::pump() {
   if (over_ || !streaming_ || blocked_ || !queue_.empty()) return;
   if (reader_->is_cut_off()) return close("the replication history has changed");
-  if (disk_ != nullptr && !send_from_disk()) return;
   for (std::size_t total = 0; total < kPumpBytesMax && !blocked_;) {
     std::array<Bytes, 64> pieces;
-    const std::size_t count = reader_->read(pieces, kPumpBytesMax - total);
-    if (count == 0) {
+    const Result<std::size_t> count = reader_->read(pieces, kPumpBytesMax - total);
+    if (!count)
+      return give_up("its pending writes cannot be read from disk: " + count.error().describe());
+    if (*count == 0) {
       has_caught_up_ = true;
       return;
     }
@@ -260,7 +224,7 @@ void Feed::pump() {
       owner_.check_extensions(*this);
       if (over_) return;
     }
-    const IoResult result = stream_->write_pieces(std::span(pieces).first(count));
+    const IoResult result = stream_->write_pieces(std::span(pieces).first(*count));
     if (result.status == IoResult::Status::would_block) {
       blocked_ = true;
       stream_->watch_writable(true);
@@ -270,7 +234,7 @@ void Feed::pump() {
     } else {
       reader_->advance(result.count);
       total += result.count;
-      bytes_out_ += result.count;
+      if (!core_->profile().capa_zstd) bytes_out_ += result.count;
     }
   }
   if (!blocked_) {  // more than one turn's share: go on when the socket has had its turn

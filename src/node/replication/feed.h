@@ -36,8 +36,8 @@ class FeedOwner {
 
 class Feed final : private StreamHandler, public RdbTarget {
  public:
-  Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, FeedOwner& owner,
-       Connection::Handover client);
+  Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, LogOnDisk& disk,
+       FeedOwner& owner, Connection::Handover client);
 
   std::uint64_t id() const { return id_; }
   const replication::ReplicaFeed& core() const { return *core_; }
@@ -51,23 +51,25 @@ class Feed final : private StreamHandler, public RdbTarget {
   std::uint64_t bytes_out() const { return bytes_out_; }
   // Bytes of the snapshot and of the log that this replica has not been sent.
   std::size_t lag_bytes() const;
+  std::size_t lag_in_memory() const;  // those of them that are not on disk
+  // Its place in the log; null until it has one.
+  LogCursor* cursor() { return reader_.get(); }
   // It has had all of the log at least once since its snapshot.
   bool has_caught_up() const { return has_caught_up_; }
-  // Moves what the replica has to get of the log to the disk, but for so many bytes. Ends the
-  // feed if the disk takes no more.
-  void move_log_to_disk(std::int64_t left, const std::string& path);
 
   void on(const replication::feed::Event& event);
   void tick(Duration timeout);
   // Sends the next bytes of the log, at most a turn's share.
   void pump();
   void close(Bytes reason);
+  void give_up(Bytes reason);  // works like close(), with a warning in the log
   // The error reply to its PSYNC.
   void refuse(const Error& error) { send("-" + error.reply_line() + "\r\n"); }
 
   // RdbTarget: a snapshot directly into the socket.
   void on_chunk(const Chunk& chunk) override;
   void on_end() override;
+  void on_failure(const Error& error) override { give_up(error.describe()); }
   std::size_t bytes_behind() const override { return queue_bytes_; }
 
  private:
@@ -77,8 +79,6 @@ class Feed final : private StreamHandler, public RdbTarget {
   void send(std::string text);
   void send_file();
   void read_file();
-  void write_to_disk(std::int64_t left);
-  bool send_from_disk();
   void flush();
   bool write(Bytes bytes, std::size_t* sent);
   void receive(Bytes input);
@@ -88,6 +88,7 @@ class Feed final : private StreamHandler, public RdbTarget {
   Worker& worker_;
   Logger& logger_;
   log::Log& log_;
+  LogOnDisk& disk_;
   FeedOwner& owner_;
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<replication::ReplicaFeed> core_;
@@ -103,14 +104,12 @@ class Feed final : private StreamHandler, public RdbTarget {
   std::string mark_;
   bool snapshot_ended_ = false;
   std::unique_ptr<File> file_;
-  std::unique_ptr<log::Reader> reader_;
-  std::unique_ptr<LogOnDisk> disk_;  // what comes before the reader's position, if it is long
-  std::string from_disk_;            // read, and not sent yet
+  std::unique_ptr<LogCursor> reader_;
   bool has_caught_up_ = false;
   bool streaming_ = false;
   bool blocked_ = false;  // waits for room to write
   bool over_ = false;
-  std::uint64_t bytes_out_ = 0;
+  std::uint64_t bytes_out_ = 0;  // on the wire
 };
 
 }  // namespace banyan::node

@@ -90,8 +90,11 @@ void FullSyncs::start(const plan::StartSnapshot& action) {
   RdbFormat format = node_.settings().persistence.rdb_format;
   if (action.filter.is_for_other_family)
     format = format == RdbFormat::valkey ? RdbFormat::redis_7 : RdbFormat::valkey;
+  const bool is_compressed_later = std::ranges::all_of(sharing_, [this](std::uint64_t id) {
+    return replicas_.find(id) == nullptr || replicas_.find(id)->core().profile().capa_zstd;
+  });
   node_.snapshots().start_sockets(targets, *this, [&] { targets = report_start(); },
-                                  {.with_keys = !action.filter.exclude_data, .format = format});
+                                  {!action.filter.exclude_data, format, is_compressed_later});
 }
 
 // Called at the moment that the snapshot captures. Returns the replicas that get the snapshot

@@ -136,7 +136,9 @@ std::string standing_lines(Replication& replication, Instant now) {
 std::string replication_info(Node& node) {
   Replication& replication = node.replication();
   const Instant now = node.main_worker().loop().now();
-  const log::Figures figures = node.log().figures();
+  log::Figures figures = node.log().figures();
+  figures.window.first =
+      std::min(figures.window.first, replication.replicas().log_on_disk().first());
   const log::History& history = node.log_history().now();
   std::string out = fmt::format("role:{}\r\n", replication.is_replica() ? "slave" : "master");
   if (replication.is_replica()) out += link_lines(node, now);
@@ -155,26 +157,27 @@ std::string replication_info(Node& node) {
   out += "repl_history:" + node.log_history().describe().text() + "\r\n";
   const bool active = figures.window.active;
   const std::vector<std::string>& dropped = replication.dropped_writes().files();
-  return out + fmt::format(
-                   "replicas_waiting_psync:0\r\n"  // another field of Redis that is always 0 here
-                   "master_failover_state:{}\r\n"
-                   "master_replid:{}\r\n"
-                   "master_replid2:{}\r\n"
-                   "master_repl_offset:{}\r\n"
-                   "second_repl_offset:{}\r\n"
-                   "repl_backlog_active:{}\r\n"
-                   "repl_backlog_size:{}\r\n"
-                   "repl_backlog_first_byte_offset:{}\r\n"
-                   "repl_backlog_histlen:{}\r\n"
-                   "dropped_writes:{}\r\n"
-                   "dropped_writes_file:{}\r\n",
-                   info_name(replication.failover().core().state()), history.id.text(),
-                   history.previous_id.text(), figures.window.next.bytes(),
-                   history.previous_valid_up_to.number(), active ? 1 : 0,
-                   figures.backlog_size_bytes,
-                   active ? log::byte_after(figures.window.first).number() : 0,
-                   active ? figures.window.size_bytes() : 0, replication.dropped_writes().count(),
-                   dropped.empty() ? "" : dropped.back());
+  return out +
+         fmt::format(
+             "replicas_waiting_psync:0\r\n"  // another field of Redis that is always 0 here
+             "master_failover_state:{}\r\n"
+             "master_replid:{}\r\n"
+             "master_replid2:{}\r\n"
+             "master_repl_offset:{}\r\n"
+             "second_repl_offset:{}\r\n"
+             "repl_backlog_active:{}\r\n"
+             "repl_backlog_size:{}\r\n"
+             "repl_backlog_first_byte_offset:{}\r\n"
+             "repl_backlog_histlen:{}\r\n"
+             "repl_backlog_disk_bytes:{}\r\n"
+             "dropped_writes:{}\r\n"
+             "dropped_writes_file:{}\r\n",
+             info_name(replication.failover().core().state()), history.id.text(),
+             history.previous_id.text(), figures.window.next.bytes(),
+             history.previous_valid_up_to.number(), active ? 1 : 0, figures.backlog_size_bytes,
+             active ? log::byte_after(figures.window.first).number() : 0,
+             active ? figures.window.size_bytes() : 0, replication.replicas().log_on_disk().bytes(),
+             replication.dropped_writes().count(), dropped.empty() ? "" : dropped.back());
 }
 
 }  // namespace banyan::node

@@ -1,57 +1,91 @@
 #include "node/replication/log_on_disk.h"
 
+#include <algorithm>
 #include <array>
 
 namespace banyan::node {
 
-LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path,
-                     std::shared_ptr<store::TransferMemory> memory)
-    : loop_(loop), memory_(std::move(memory)) {
-  auto created = files.create(path);
-  if (created) target_ = *std::move(created);
-  auto opened = files.open_read(path);
-  if (opened) source_ = *std::move(opened);
-  has_failed_ = target_ == nullptr || source_ == nullptr;
-  (void)files.remove(path);  // the file exists until it is closed
+log::Offset LogOnDisk::first() const {
+  const log::Offset in_memory = log_.window().first;
+  return is_empty() ? in_memory : std::min(in_memory, parts_.front().start);
 }
 
-void LogOnDisk::take(log::Reader& reader, std::int64_t left, Task done) {
-  if (is_writing_ || has_failed_ || reader.lag_bytes() <= left) return;
-  struct Work {
-    store::Charge charge;
-    std::string bytes{};
-    Result<> result{};
-  };
-  const auto work = std::make_shared<Work>(Work{store::Charge(memory_, kWriteMax)});
-  work->bytes.reserve(kWriteMax);
-  std::array<Bytes, 64> pieces;
-  while (work->bytes.size() < kWriteMax) {
-    const std::size_t count = reader.read(pieces, kWriteMax - work->bytes.size());
-    if (count == 0) break;
-    const std::size_t before = work->bytes.size();
-    for (const Bytes piece : std::span(pieces).first(count)) work->bytes += piece;
-    reader.advance(work->bytes.size() - before);
+void LogOnDisk::take_until(log::Offset end) {
+  constexpr std::size_t kPartBytes = Spool::kParcelBytes - 1;  // a string has one byte more
+  if (reader_ == nullptr || reader_->is_cut_off()) {
+    parts_.clear();
+    // Another worker may trim the log between these two calls; then the next turn tries again.
+    reader_ = log::Reader::open(log_, log_.window().first);
+    if (reader_ == nullptr) return;
+    ++beginnings_;
   }
-  is_writing_ = true;
-  loop_.offload([work, target = target_] { work->result = target->write_all(work->bytes); },
-                [this, work, is_gone = is_gone_, done = std::move(done)]() mutable {
-                  if (*is_gone) return;
-                  is_writing_ = false;
-                  if (!work->result) has_failed_ = true;
-                  if (!has_failed_) written_ += work->bytes.size();
-                  done();
-                });
+  while (std::cmp_greater_equal(end - reader_->position(), kPartBytes) && spool_.has_caught_up()) {
+    const log::Offset start = reader_->position();
+    std::array<Bytes, 8> pieces;
+    std::string bytes;
+    bytes.reserve(kPartBytes);
+    for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, kPartBytes)))
+      bytes += piece;
+    CHECK(bytes.size() == kPartBytes);
+    reader_->advance(bytes.size());
+    parts_.push_back({start, spool_.store(std::move(bytes))});
+  }
 }
 
-std::string LogOnDisk::read(std::size_t max) {
-  std::string out(std::min<std::uint64_t>(max, written_ - read_), '\0');
-  // After a failed write the file has a gap: a read that succeeds must not hide that.
-  if (out.empty() || has_failed_) return {};
-  const Result<std::size_t> count = source_->read(out.data(), out.size());
-  has_failed_ = !count || *count == 0;
-  out.resize(has_failed_ ? 0 : *count);
-  read_ += out.size();
-  return out;
+void LogOnDisk::drop_before(log::Offset needed) {
+  if (is_empty()) parts_.clear();
+  while (!parts_.empty() &&
+         parts_.front().start + static_cast<std::int64_t>(parts_.front().parcel->size()) <= needed)
+    parts_.pop_front();
+  if (reader_ != nullptr && (reader_->is_cut_off() || reader_->position() <= needed))
+    reader_.reset();
+}
+
+std::unique_ptr<LogCursor> LogCursor::open(LogOnDisk& disk, log::Offset from) {
+  auto cursor = std::make_unique<LogCursor>(disk, from);
+  cursor->beginning_ = disk.beginnings_;
+  if (disk.holds(from)) return cursor;
+  cursor->reader_ = log::Reader::open(disk.log_, from);
+  return cursor->reader_ == nullptr ? nullptr : std::move(cursor);
+}
+
+bool LogCursor::is_cut_off() const {
+  if (reader_ != nullptr) return reader_->is_cut_off();
+  return beginning_ != disk_.beginnings_ || !disk_.holds(position_);
+}
+
+std::int64_t LogCursor::lag_in_memory() const {
+  if (reader_ != nullptr) return reader_->lag_bytes();
+  return is_cut_off() ? 0 : disk_.lag_bytes();
+}
+
+void LogCursor::leave_memory() {
+  if (reader_ == nullptr || !disk_.holds(position_) || reader_->is_cut_off()) return;
+  reader_.reset();
+  beginning_ = disk_.beginnings_;
+}
+
+Result<std::size_t> LogCursor::read(std::span<Bytes> pieces, std::size_t max_bytes) {
+  if (reader_ != nullptr) [[likely]]
+    return reader_->read(pieces, max_bytes);
+  if (is_cut_off()) return 0;
+  if (chunk_ == nullptr) {
+    const auto& part =
+        *std::prev(std::ranges::upper_bound(disk_.parts_, position_, {}, &LogOnDisk::Part::start));
+    TRY(chunk_, part.parcel->read());
+    chunk_start_ = part.start;
+  }
+  pieces[0] = Bytes(*chunk_).substr(static_cast<std::size_t>(position_ - chunk_start_), max_bytes);
+  return 1;
+}
+
+void LogCursor::advance(std::size_t bytes) {
+  position_ += static_cast<std::int64_t>(bytes);
+  if (reader_ != nullptr) [[likely]]
+    return reader_->advance(bytes);
+  if (std::cmp_less(position_ - chunk_start_, chunk_->size())) return;
+  chunk_ = nullptr;
+  if (!disk_.holds(position_)) reader_ = log::Reader::open(disk_.log_, position_);
 }
 
 }  // namespace banyan::node

@@ -4,7 +4,6 @@
 
 #include "node/clients/worker.h"
 #include "node/node.h"
-#include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 #include "protocols/replication/primary_clock.h"
 
@@ -15,8 +14,6 @@ namespace feed = replication::feed;
 namespace {
 
 constexpr Duration kRefusalLogPeriod = 10min;
-// A replica may exceed its limit by this much while its part of the log is being moved to disk.
-constexpr std::int64_t kDiskLagBytesMax = 256 * 1024 * 1024;
 
 }  // namespace
 
@@ -27,8 +24,8 @@ Replicas::~Replicas() {
 Feed& Replicas::add(FeedOwner& owner, Connection::Handover client) {
   client.stream->set_no_delay(!node_.settings().replication.disable_tcp_nodelay);
   const std::uint64_t id = ++last_id_;
-  auto owned = std::make_unique<Feed>(id, node_.main_worker(), node_.logger(), node_.log(), owner,
-                                      std::move(client));
+  auto owned = std::make_unique<Feed>(id, node_.main_worker(), node_.logger(), node_.log(),
+                                      lagging_.disk(), owner, std::move(client));
   Feed& added = *owned;
   feeds_.emplace(id, std::move(owned));
   for (const auto& [other_id, other] : feeds_)
@@ -44,7 +41,6 @@ void Replicas::remove(Feed& feed) {
   ended_.push_back(std::move(found->second));
   feeds_.erase(found);
   note_change();
-  over_soft_limit_.erase(feed.id());
   (void)node_.log().trim();  // frees the part that only this replica needed
 }
 
@@ -110,6 +106,7 @@ void Replicas::note_extensions() {
 
 replication::LogWindow Replicas::window_for(const Feed& feed, replication::LogWindow window) {
   note_extensions();
+  window.first = std::min(window.first, log::byte_after(lagging_.disk().first()).number());
   for (const auto& [extension, offset] : used_until_)
     if (!feed.core().profile().can_hold(extension))
       window.first = std::min(std::max(window.first, offset + 1), window.next);
@@ -118,17 +115,17 @@ replication::LogWindow Replicas::window_for(const Feed& feed, replication::LogWi
 
 void Replicas::on_turn() {
   ended_.clear();
-  CHECK(over_soft_limit_.size() <= feeds_.size());
   if (std::exchange(has_changed_, false)) refresh_policy();
-  if (feeds_.empty()) return;
+  if (feeds_.empty() && lagging_.is_idle()) return;
   for_each([](Feed& feed) { feed.pump(); });
+  lagging_.on_turn();
   // Writes of other workers must wake the main loop.
   if (node_.workers().size() > 1) (void)node_.log().arm();
 }
 
 void Replicas::tick() {
   for_each([&](Feed& feed) { feed.tick(node_.settings().replication.timeout); });
-  enforce_output_limits();
+  lagging_.tick();
   note_extensions();
   refresh_policy();
   if (!refused_.empty()) review_refused();
@@ -145,39 +142,6 @@ void Replicas::review_refused() {
     if (feed.has_caught_up()) refused_.erase(feed.core().name());
   });
   if (std::exchange(has_refusal_news_, false) || refused_.size() != before) node_.wake_sentinels();
-}
-
-// Applies client-output-buffer-limit replica, by disconnecting replicas that lag too far. A replica
-// that is not in sync yet would only start over, so its part of the log is moved to disk instead,
-// as long as the disk keeps up.
-void Replicas::enforce_output_limits() {
-  config::OutputLimit limit = node_.settings().limits.replica_output;
-  // One half of the budget is for the lag, and the other for the time that the disk needs.
-  const std::int64_t half = node_.eviction().budget().replica_lag / 2;
-  if (node_.settings().memory.is_automatic) {
-    limit.hard_bytes = limit.hard_bytes > 0 ? std::min(limit.hard_bytes, half) : half;
-    limit.soft_bytes = std::min(limit.soft_bytes, half);
-  }
-  const std::int64_t disk_lag_max = std::min(kDiskLagBytesMax, half);
-  const std::int64_t backlog_bytes = node_.log().figures().backlog_size_bytes;
-  const Instant now = node_.main_worker().loop().now();
-  for_each([&](Feed& feed) {
-    const auto lag = static_cast<std::int64_t>(feed.lag_bytes());
-    const bool soft = limit.soft_bytes > 0 && lag > limit.soft_bytes;
-    const bool hard = limit.hard_bytes > 0 && lag > std::max(limit.hard_bytes, backlog_bytes);
-    if (!feed.has_caught_up()) {
-      if (!soft && !hard) return;
-      if (lag - disk_lag_max <= std::max({limit.hard_bytes, limit.soft_bytes, backlog_bytes}))
-        return feed.move_log_to_disk(backlog_bytes, fmt::format("temp-replica-{}.log", feed.id()));
-    }
-    if (!soft) over_soft_limit_.erase(feed.id());
-    const Instant since = soft ? over_soft_limit_.try_emplace(feed.id(), now).first->second : now;
-    if (feed.has_caught_up() && !hard && (!soft || now - since < limit.soft_duration)) return;
-    node_.logger().warning(
-        "Disconnecting a replica whose unsent data exceed client-output-buffer-limit: {}",
-        feed.describe(now));
-    feed.close("its unsent data exceed client-output-buffer-limit");
-  });
 }
 
 int Replicas::count_good() const {

@@ -14,12 +14,13 @@
 
 #include "node/node.h"
 #include "node/replication/feed.h"
+#include "node/replication/lagging_replicas.h"
 
 namespace banyan::node {
 
 class Replicas {
  public:
-  explicit Replicas(Node& node) : node_(node) {}
+  explicit Replicas(Node& node) : node_(node), lagging_(node, *this) {}
   ~Replicas();
 
   Feed& add(FeedOwner& owner, Connection::Handover client);
@@ -50,6 +51,7 @@ class Replicas {
   // would skip those commands and their transactions.
   replication::LogWindow window_for(const Feed& feed, replication::LogWindow window);
 
+  const LogOnDisk& log_on_disk() const { return lagging_.disk(); }
   void on_turn();  // sends new parts of the log to the replicas
   void tick();
   // A replica has connected or gone: min-replicas-to-write is checked again before the next write.
@@ -68,17 +70,16 @@ class Replicas {
   }
 
  private:
-  void enforce_output_limits();
   void note_extensions();
   void review_refused();
 
   Node& node_;
+  LaggingReplicas lagging_;
   std::map<std::uint64_t, std::unique_ptr<Feed>> feeds_;
   std::vector<std::unique_ptr<Feed>> ended_;
   std::uint64_t last_id_ = 0;
   bool has_changed_ = false, lacks_majority_ = false;
   std::atomic<std::size_t> good_ = 0, good_max_ = 0;
-  std::map<std::uint64_t, Instant> over_soft_limit_;  // when each feed exceeded the limit
   std::map<std::string, Refused> refused_;
   bool has_refusal_news_ = false;
   std::vector<replication::Extension> in_use_;                 // at the last check

@@ -17,6 +17,15 @@ namespace feed = replication::feed;
 namespace link = replication::link;
 namespace primary_clock = replication::primary_clock;
 
+namespace {
+
+void set_loading(Node& node, bool is_loading) {
+  node.policy().loading = is_loading;
+  node.policy().refresh();
+}
+
+}  // namespace
+
 Replication::Replication(Node& node)
     : node_(node),
       history_(node.log_history()),
@@ -26,16 +35,11 @@ Replication::Replication(Node& node)
       full_syncs_(node, history_, replicas_),
       quorum_(node, *this, replicas_),
       dropped_(node),
-      upstream_(node.main_worker(), node.logger(), node.log(), *this,
-                {.link = link_settings(),
-                 .loading = node.settings().persistence,
-                 .replication = node.settings().replication,
-                 .dropped = dropped_,
-                 .helpers = applying_helpers(node)}),
+      upstream_(node, *this,
+                {.link = link_settings(), .dropped = dropped_, .helpers = applying_helpers(node)}),
       failover_(node, *this),
       lease_(node),
       guardian_(node, upstream_.safekeeping(), lease_, replicas_) {
-  upstream_.site = node_.log_history().observer();
   upstream_.loader_options.keep_expired = true;
   upstream_.loader_options.helpers = loading_helpers(node_);
   acknowledgements_.set_on_disk([this](log::Offset synced) {
@@ -52,6 +56,7 @@ replication::ReplicaLink::Settings Replication::link_settings() const {
           .password = s.replication.primary_password,
           .version = std::string(replication::kValkeyVersionAnnounced),
           .load_from_socket = true,
+          .wants_compression = s.replication.compression,
           .epoch_min = quorum_.epoch_min(),
           .acks_at_once = quorum_.is_on(),
           .acks_disk = quorum_.is_on() && quorum_.acks_disk(),
@@ -69,6 +74,10 @@ void Replication::on_settings() {
   publish_freshness(node_, upstream_);
   lease_.on_settings();
   replicas_.refresh_policy();
+  // The handshake decides about compression, and the next link resumes where this one ends.
+  const bool wants = node_.settings().replication.compression;
+  if (std::exchange(wants_compression_, wants) != wants && is_link_up())
+    upstream_.on(link::Closed{"repl-compression has changed"});
 }
 
 void Replication::restore(const Restored& restored) {
@@ -108,11 +117,12 @@ void Replication::tick() {
   if (node_.log().active()) (void)node_.log().trim();
 }
 
-void Replication::on_turn() {
-  upstream_.go_on();
+bool Replication::on_turn() {
+  const bool more = upstream_.go_on();
   acknowledgements_.on_turn();
   arrivals_.on_turn();
   replicas_.on_turn();
+  return more;
 }
 
 // --- Roles.
@@ -386,6 +396,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
   auto old = std::make_shared<DataLoader::Content>();
   DataLoader::Content content = loader.take();
   node_.main_worker().dispatcher().change_alone([&] {
+    if (std::exchange(has_dropped_data_, false)) set_loading(node_, false);
     node_.main_worker().dispatcher().announce(content);
     *old = node_.keyspace().exchange(std::move(content));
     loader.adopt_rest(node_);
@@ -400,6 +411,27 @@ void Replication::adopt_snapshot(DataLoader& loader,
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(quorum::epoch_of(position->replid));
   node_.env().main_loop().offload([old] { old->clear(); }, [] {});
+}
+
+void Replication::drop_data(Task then) {
+  replicas_.close_all("the replication history has changed");
+  node_.snapshots().set_torn(true);
+  node_.snapshots().stop();  // its walk would keep the old data
+  auto old = std::make_shared<DataLoader::Content>();
+  DataLoader::Content empty = DataLoader(node_.keyspace(), {}).take();
+  node_.main_worker().dispatcher().change_alone([&] {
+    node_.main_worker().dispatcher().announce(empty);
+    *old = node_.keyspace().exchange(std::move(empty));
+    has_dropped_data_ = true;
+    set_loading(node_, true);
+  });
+  // The threads that load would not reuse the pages that another thread has freed.
+  node_.env().main_loop().offload(
+      [old, &env = node_.env()] {
+        old->clear();
+        env.return_free_memory();
+      },
+      std::move(then));
 }
 
 // Forgets the keys that clients wrote on this replica: the data were replaced, or this node is now
@@ -446,6 +478,8 @@ void Replication::on_link_state() {
   if (upstream_.link().is_torn())
     replicas_.close_syncing("this server has applied only part of a transaction");
   publish_freshness(node_, upstream_);
+  if (!upstream_.link().is_replacing() && std::exchange(has_dropped_data_, false))
+    node_.main_worker().alone([&] { set_loading(node_, false); });
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
     node_.durability().on_wait();

@@ -45,7 +45,7 @@ class Replication final : private UpstreamOwner,
   Result<> start();
   void on_settings();
   void tick();
-  void on_turn();
+  bool on_turn();  // true if there is more to do at once
 
   // Follows `primary`, or becomes a primary if that is nullopt. `by` is for the log, and is "user
   // request from '...'" or empty. CONFIG REWRITE will save the new role.
@@ -84,6 +84,7 @@ class Replication final : private UpstreamOwner,
   // UpstreamOwner
   void adopt_snapshot(DataLoader& loader,
                       const std::optional<replication::Position>& position) override;
+  void drop_data(Task then) override;
   void adopt_id(const std::string& id) override;
   void become_primary(const std::optional<replication::Position>& position) override;
   void on_marker(std::uint64_t epoch) override;
@@ -141,6 +142,8 @@ class Replication final : private UpstreamOwner,
   PrimaryLease lease_;
   Guardian guardian_;
   bool is_from_aof_ = false;
+  bool has_dropped_data_ = false;  // and refuses clients for that reason
+  bool wants_compression_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   BackupReport backup_report_;
   SyncCounters counters_;

@@ -2,6 +2,7 @@
 
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
+#include "node/replication/compressed_stream.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -13,18 +14,18 @@ namespace {
 constexpr std::size_t kLargeReadBytes = 512UL * 1024;
 }  // namespace
 
-Upstream::Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner,
-                   Options options)
-    : worker_(worker),
-      logger_(logger),
-      log_(log),
+Upstream::Upstream(Node& node, UpstreamOwner& owner, Options options)
+    : node_(node),
+      worker_(node.main_worker()),
+      logger_(node.logger()),
+      log_(node.log()),
       owner_(owner),
       link_(std::move(options.link)),
-      loading_(options.loading),
-      delay_(worker.loop(), loading_.key_load_delay, [this] { resume(); }),
-      settings_(options.replication),
+      loading_(node.settings().persistence),
+      delay_(worker_.loop(), loading_.key_load_delay),
+      settings_(node.settings().replication),
       dropped_(options.dropped),
-      parallel_(worker.dispatcher(), std::move(options.helpers)) {
+      parallel_(worker_.dispatcher(), std::move(options.helpers)) {
   session_.kind = commands::SessionKind::primary;
   session_.authenticated = true;
 }
@@ -35,7 +36,11 @@ void Upstream::on(const link::Event& event) {
   // The core sends no Disconnect for a link that is already closed. An incomplete command from that
   // link must not stay in the log when this node is promoted.
   if (std::holds_alternative<link::Closed>(event)) disconnect();
-  if (std::holds_alternative<link::TopologyChanged>(event)) link_history_.on_new_primary();
+  if (const auto* const change = std::get_if<link::TopologyChanged>(&event)) {
+    link_history_.on_new_primary();
+    // A node that loads refuses to be promoted, but an earlier order may still be on its way.
+    while (!change->primary && link_.is_replacing()) reload_some();
+  }
   link_.on(event, worker_.loop().now(), actions_);
   carry_out();
 }
@@ -48,10 +53,9 @@ void Upstream::free_large_buffers() {
 
 void Upstream::tick() {
   if (!std::exchange(has_read_much_, false) && !large_buffer_.empty()) free_large_buffers();
-  if (is_paused_) {
-    on(link::SnapshotProgress{0});  // we paused reading, so the primary is not at fault
-    resume();
-  }
+  // While we do not read, the primary is not at fault.
+  if (is_paused_) on(link::SnapshotProgress{0});
+  if (is_throttled_) on(link::StreamBytes{});
   link_.tick(worker_.loop().now(), actions_);
   carry_out();
 }
@@ -147,7 +151,7 @@ void Upstream::disconnect() {
   socket_.reset();
   unsent_.clear();
   lines_.reset();
-  is_paused_ = false;
+  is_paused_ = is_compressed_ = is_throttled_ = false;
   held_.clear();
   delay_.forget();
   forget_stream();
@@ -203,7 +207,7 @@ bool Upstream::read_more() {
     large_buffer_.resize(kLargeReadBytes);
     has_read_much_ = true;
   }
-  bytes_in_ += got.count;
+  if (!is_compressed_) bytes_in_ += got.count;
   session_.last_used = worker_.loop().now();
   consume(Bytes(room.data(), got.count));
   return true;
@@ -215,6 +219,11 @@ void Upstream::consume(Bytes input) {
     if (link_.wants_lines()) {
       switch (lines_.next(input)) {
         case replication::LineReader::Outcome::line:
+          if (lines_.line() == kCompressionMark && !std::exchange(is_compressed_, true)) {
+            socket_ =
+                decompress_reads({std::move(socket_), worker_.loop(), *this, bytes_in_}, input);
+            return;
+          }
           on(link::ReplyLine{lines_.line()});
           break;
         case replication::LineReader::Outcome::need_more:

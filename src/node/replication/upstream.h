@@ -19,9 +19,9 @@
 #include "node/clients/worker.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/gathered_writes.h"
+#include "node/replication/incoming_snapshot.h"
 #include "node/replication/link_history.h"
 #include "node/replication/parallel_writes.h"
-#include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/stream_databases.h"
 #include "protocols/replication/framing.h"
@@ -36,6 +36,9 @@ class UpstreamOwner {
   // Replaces the data by `content`, at `position` (nullopt: without a history).
   virtual void adopt_snapshot(DataLoader& loader,
                               const std::optional<replication::Position>& position) = 0;
+  // Frees the data, and refuses clients until a snapshot is adopted or its load has failed. `then`
+  // runs on a later turn, when the memory is free.
+  virtual void drop_data(Task then) = 0;
   virtual void adopt_id(const std::string& id) = 0;
   virtual void become_primary(const std::optional<replication::Position>& position) = 0;
   // The primary's epoch begins (protocols/quorum_mode).
@@ -56,18 +59,17 @@ class Upstream final : private StreamHandler {
  public:
   struct Options {
     replication::ReplicaLink::Settings link;
-    const config::Persistence& loading;      // how snapshots are loaded; outlives this
-    const config::Replication& replication;  // outlives this too
-    DroppedWrites& dropped;                  // likewise
-    std::vector<Loop*> helpers;              // for ParallelWrites
+    DroppedWrites& dropped;      // outlives this
+    std::vector<Loop*> helpers;  // for ParallelWrites
   };
-  Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner, Options options);
+  Upstream(Node& node, UpstreamOwner& owner, Options options);
   ~Upstream();
 
   void on(const replication::link::Event& event);
   void tick();
-  // Continues the stream if a pause that held it back is over.
-  void go_on();
+  // Continues what has waited for a pause or for the disk. Returns true if there is more to do at
+  // once.
+  bool go_on();
   // Reads everything that has already arrived.
   void read_rest();
   void set_settings(replication::ReplicaLink::Settings settings) {
@@ -76,8 +78,7 @@ class Upstream final : private StreamHandler {
   void set_connect_options(ConnectOptions options) { connect_options_ = std::move(options); }
   const replication::ReplicaLink& link() const { return link_; }
   replication::Safekeeping& safekeeping() { return link_.safekeeping(); }
-  // True while a snapshot is loaded beside the data in use.
-  bool is_loading() const { return loader_ != nullptr; }
+  const IncomingSnapshot* incoming() const { return incoming_.get(); }  // null: there is none
   replication::Freshness& freshness() { return freshness_; }
   const replication::Freshness& freshness() const { return freshness_; }
   bool is_connected() const {
@@ -94,7 +95,6 @@ class Upstream final : private StreamHandler {
     session_.database = static_cast<unsigned>(database);
   }
   DataLoader::Options loader_options;  // for the next snapshot
-  HistoryObserver* site = nullptr;     // which takes its part of a snapshot
   // What INFO reports.
   struct Figures {
     std::uint64_t bytes_in, failed_commands, parallel_writes;
@@ -124,7 +124,7 @@ class Upstream final : private StreamHandler {
   void end_snapshot();
   void drop_snapshot();
   bool must_pause();
-  void pause(Bytes& input);
+  void reload_some();
   void resume();
   void receive_stream(Bytes input);
   void apply_stream();
@@ -145,6 +145,7 @@ class Upstream final : private StreamHandler {
   void forget_stream();
   void free_large_buffers();
 
+  Node& node_;
   Worker& worker_;
   Logger& logger_;
   log::Log& log_;
@@ -156,17 +157,20 @@ class Upstream final : private StreamHandler {
   ConnectOptions connect_options_;
 
   std::unique_ptr<Stream> socket_;
+  bool is_compressed_ = false;
+  bool is_throttled_ = false;  // the stream is not read while Transit holds the writers
   std::string unsent_;
   replication::LineReader lines_;
   RecentTexts attempt_lines_;  // of the log, since data last arrived
 
   std::optional<replication::PayloadReader> payload_;
-  std::unique_ptr<DataLoader> loader_;
-  std::unique_ptr<persist::RdbLoader> rdb_;
+  std::unique_ptr<IncomingSnapshot> incoming_;
+  bool has_outgrown_room_ = false;  // an earlier snapshot did, since the last one was adopted
+  bool is_reloading_ = false;       // the old data are gone, and the snapshot comes from the spool
   std::string load_error_;
   bool has_met_foreign_data_ = false;
   std::uint64_t snapshot_number_ = 0;
-  // Nothing is read during key-load-delay, or behind a snapshot that has to wait for a file.
+  // Nothing is read during key-load-delay, or while a snapshot has to wait for a file.
   const config::Persistence& loading_;
   KeyDelay delay_;
   bool is_paused_ = false;

@@ -1,4 +1,4 @@
-// How Upstream receives a snapshot, loads it beside the data in use, and puts it in their place.
+// How Upstream receives a snapshot, loads it, and puts it in the place of the data in use.
 #include "node/replication/upstream.h"
 
 namespace banyan::node {
@@ -15,10 +15,7 @@ void Upstream::handle(const link::BeginSnapshot& action) {
   loader_options.now = worker_.loop().unix_ms();
   loader_options.lfu = worker_.dispatcher().context().lfu;
   loader_options.limits = worker_.dispatcher().context().limits;
-  loader_ = std::make_unique<DataLoader>(worker_.shared().keyspace, loader_options, site);
-  rdb_ = std::make_unique<persist::RdbLoader>(
-      loader_->sink(),
-      persist::RdbLoader::Limits{.verify_checksum = loader_options.verify_checksum});
+  incoming_ = std::make_unique<IncomingSnapshot>(node_, loader_options, !has_outgrown_room_);
   load_error_.clear();
   is_received_ = has_met_foreign_data_ = false;
   delay_.forget();
@@ -26,8 +23,8 @@ void Upstream::handle(const link::BeginSnapshot& action) {
 
 void Upstream::drop_snapshot() {
   payload_.reset();
-  rdb_.reset();
-  loader_.reset();
+  incoming_.reset();
+  is_reloading_ = false;
   held_.clear();
   delay_.forget();
   if (std::exchange(is_paused_, false) && socket_ != nullptr) socket_->watch_readable(true);
@@ -35,25 +32,37 @@ void Upstream::drop_snapshot() {
 
 void Upstream::receive_snapshot(Bytes& input) {
   const std::size_t before = input.size();
-  const std::uint64_t keys_before = loader_->keys_seen();
+  const std::uint64_t keys_before = incoming_->loader().keys_seen();
   const replication::PayloadReader::Piece piece = payload_->next(input);
   for (const Bytes part : {piece.held, piece.fresh}) {
     if (part.empty() || !load_error_.empty()) continue;
-    if (const auto fed = rdb_->feed(part); !fed) {
+    if (const auto fed = incoming_->receive(part); !fed) {
       load_error_ = fed.error().describe();
       has_met_foreign_data_ = persist::is_about_foreign_data(fed.error());
+      has_outgrown_room_ |= incoming_->has_outgrown_room();
     }
   }
-  if (delay_.is_on()) delay_.add(loader_->keys_seen() - keys_before);
+  if (delay_.is_on() && !incoming_->is_spooled())
+    delay_.add(incoming_->loader().keys_seen() - keys_before);
   is_received_ = piece.done;
   on(link::SnapshotProgress{static_cast<std::int64_t>(before - input.size())});
-  if (must_pause()) return pause(input);
-  if (is_received_ || !load_error_.empty()) end_snapshot();
+  if (!must_pause()) {
+    if (!is_received_ && load_error_.empty()) return;
+    end_snapshot();
+    if (!must_pause()) return;
+  }
+  CHECK(!is_paused_ && held_.empty());
+  is_paused_ = true;
+  held_ = std::exchange(input, {});
+  socket_->watch_readable(false);
 }
 
 bool Upstream::must_pause() {
+  if (link_.is_replacing()) return socket_ != nullptr;
+  if (!payload_) return false;
   if (!dropped_.error().empty()) load_error_ = dropped_.error();
-  return load_error_.empty() && (delay_.must_wait() || (is_received_ && dropped_.is_saving()));
+  return load_error_.empty() &&
+         (delay_.must_wait() || incoming_->awaits_disk() || (is_received_ && dropped_.is_saving()));
 }
 
 void Upstream::end_snapshot() {
@@ -63,47 +72,53 @@ void Upstream::end_snapshot() {
   on(link::SnapshotReceived{snapshot_number_});
 }
 
-void Upstream::pause(Bytes& input) {
-  CHECK(!is_paused_ && held_.empty());
-  is_paused_ = true;
-  held_ = input;
-  input = {};
-  socket_->watch_readable(false);
-}
-
 void Upstream::resume() {
   if (!is_paused_ || must_pause()) return;
   const Worker::Inside inside(worker_);
+  if (payload_ && is_received_) end_snapshot();
+  if (!is_paused_ || must_pause()) return;
   is_paused_ = false;
-  const Stream* const socket = socket_.get();
   socket_->watch_readable(true);
-  const std::string held = std::exchange(held_, {});
-  if (is_received_) end_snapshot();
-  if (socket_.get() == socket) consume(held);
+  consume(std::exchange(held_, {}));
 }
 
 void Upstream::handle(const link::LoadSnapshot& action) {
   CHECK(is_received_ && !payload_);
-  std::string error;
-  const DataLoader::Origin& origin = loader_->origin();
-  if (const Result<> whole = rdb_->finish(); !whole) {
-    error = whole.error().describe();
-  } else if (!origin.has_stream_db) {
-    error = lacks_database(static_cast<std::uint64_t>(origin.stream_db),
-                           worker_.shared().keyspace.database_count())
-                .describe();
-  }
-  rdb_.reset();
-  link_.on(link::SnapshotLoaded{action.number, error}, worker_.loop().now(), actions_);
+  const Result<> whole = incoming_->finish();
+  const Instant now = worker_.loop().now();
+  if (!whole || !incoming_->is_spooled())
+    return link_.on(link::SnapshotLoaded{action.number, whole ? "" : whole.error().describe()}, now,
+                    actions_);
+  link_.on(link::MakingRoom{action.number}, now, actions_);
+  incoming_->begin_loading();
+  owner_.drop_data([this, number = action.number] {
+    is_reloading_ = number == snapshot_number_ && link_.is_replacing();
+  });
+}
+
+// Loads the next part of a snapshot whose room has been made.
+void Upstream::reload_some() {
+  const std::uint64_t keys_before = incoming_->loader().keys_seen();
+  const Result<bool> is_last = incoming_->load_some();
+  if (delay_.is_on()) delay_.add(incoming_->loader().keys_seen() - keys_before);
+  if (is_last && !*is_last) return;
+  is_reloading_ = false;
+  const Result<> whole = is_last ? incoming_->finish() : std::unexpected(is_last.error());
+  link_.on(link::SnapshotLoaded{snapshot_number_, whole ? "" : whole.error().describe()},
+           worker_.loop().now(), actions_);
+  carry_out();
 }
 
 void Upstream::handle(const link::AdoptSnapshot& action) {
-  CHECK(rdb_ == nullptr && !payload_);  // the snapshot is complete
-  owner_.adopt_snapshot(*loader_, action.position);
-  set_database(loader_->origin().stream_db);
-  freshness_.on_sign(loader_->origin().as_of_ms, worker_.loop().now());
-  loader_->report(logger_);
-  loader_.reset();
+  CHECK(!payload_);  // the snapshot is complete
+  DataLoader& loader = incoming_->loader();
+  owner_.adopt_snapshot(loader, action.position);
+  set_database(loader.origin().stream_db);
+  freshness_.on_sign(loader.origin().as_of_ms, worker_.loop().now());
+  loader.report(logger_);
+  incoming_.reset();
+  has_outgrown_room_ = false;
+  delay_.forget();
   acknowledge_again(2ms);
 }
 

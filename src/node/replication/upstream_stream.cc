@@ -176,8 +176,16 @@ bool Upstream::must_wait(std::span<const Bytes> words) const {
   return spec != nullptr && dispatch::is_paused(policy, session_, *spec);
 }
 
-void Upstream::go_on() {
+bool Upstream::go_on() {
+  if (link_.state() == replication::ReplicaLink::State::none) [[likely]]
+    return false;
+  if (is_reloading_ && !delay_.must_wait()) reload_some();
+  resume();
   if (worker_.shared().policy.pause < held_by_ && !stream_.empty()) apply_stream();
+  const bool is_held =
+      held_by_ != dispatch::PauseKind::none && !stream_.empty() && node_.transit().holds_writers();
+  if (std::exchange(is_throttled_, is_held) != is_held) socket_->watch_readable(!is_held);
+  return is_reloading_ && !delay_.must_wait();
 }
 
 // Returns false if the link that these bytes came from has been replaced.

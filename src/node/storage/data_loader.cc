@@ -88,6 +88,7 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   }
   if (site_state_ != nullptr && (key == persist::kAuxSite || key == persist::kAuxSiteContinued))
     site_state_->add(value);
+  if (key == "used-mem" && parse_int(value) > 0) used_bytes_ = parse_int(value);
   if (key == "repl-id") origin_.replication_id = value;
   if (key == "repl-offset") origin_.offset = parse_int(value).value_or(-1);
   if (key == "repl-stream-db") {
@@ -107,7 +108,10 @@ Result<> DataLoader::on_select(std::uint64_t db) {
 Result<> DataLoader::on_resize(std::uint64_t, std::uint64_t) { return {}; }
 
 Result<> DataLoader::on_key(const persist::RdbKey& key) {
-  ++keys_seen_;
+  if (++keys_seen_ == 1 && keeps_keys_ && !keeps_keys_(used_bytes_)) [[unlikely]] {
+    maker_.only_check();
+    site_ = nullptr;
+  }
   if (foreign_.note(database_, key) || foreign_.any()) [[unlikely]]
     return foreign_.has_enough() ? foreign_.verdict() : Result<>();
   return maker_.add(database_, key);

@@ -7,6 +7,7 @@
 //           replica keeps them, because its primary decides when they are deleted.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,6 +31,11 @@ class DataLoader final : private persist::RdbSink {
 
   // Pass this as the sink to `load_from` to read a file.
   persist::RdbSink& sink() { return *this; }
+
+  // `keeps_keys` gets the memory that the data took where they were saved, if the file says that.
+  // If it returns false, the keys are checked but not kept.
+  using KeepsKeys = std::function<bool(std::optional<std::int64_t> bytes)>;
+  void ask_at_first_key(KeepsKeys keeps_keys) { keeps_keys_ = std::move(keeps_keys); }
 
   using Content = EntryMaker::Content;
   // After the end of the data.
@@ -75,7 +81,9 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_end() override;
 
   EntryMaker maker_;
-  HistoryObserver* const site_;
+  HistoryObserver* site_;
+  KeepsKeys keeps_keys_;
+  std::optional<std::int64_t> used_bytes_;
   std::unique_ptr<HistoryObserver::Loaded> site_state_;
   persist::ForeignKeys foreign_;
   int version_ = 0;

@@ -138,7 +138,7 @@ void EntryMaker::make(Run& run) {
   for (const Item& item : run.items)
     if (done = make_entry(item, run, figures); !done) break;
   for (std::size_t i = 0; i < store::kPartitions; ++i) {
-    if (done) done = insert(run.made[i], i, figures);
+    if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
     run.made[i].clear();

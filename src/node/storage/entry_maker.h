@@ -58,6 +58,8 @@ class EntryMaker {
   // The views may become invalid after the call.
   Result<> add(std::size_t database, const persist::RdbKey& key);
   Result<> finish();
+  // Before the first key: the entries are only made to check them, and no table gets any.
+  void only_check() { only_checks_ = true; }
 
   Content& content() { return content_; }
   struct Counts {
@@ -110,6 +112,7 @@ class EntryMaker {
   const store::Keyspace& keyspace_;
   const Options options_;
   Content content_;
+  bool only_checks_ = false;
   std::mutex locks_[store::kPartitions];  // over the new tables, as the keyspace's are over its own
   std::unique_ptr<Run> run_;              // being filled
   Figures figures_;

@@ -36,16 +36,19 @@ Instant step_end(Instant now, int tenacity) {
 
 Eviction::Eviction(Node& node, unsigned workers)
     : node_(node),
-      total_bytes_(static_cast<std::int64_t>(node.env().process_stats().total_memory_bytes)) {
+      machine_{.memory = static_cast<std::int64_t>(node.env().process_stats().total_memory_bytes)} {
   for (unsigned w = 0; w < workers; ++w) shares_.emplace_back(node.keyspace().database_count());
 }
 
 void Eviction::on_settings() {
-  budget_ = memory_budget(settings(), total_bytes_);
+  if (const std::string& directory = node_.settings().persistence.directory;
+      std::exchange(measured_directory_, directory) != directory)
+    machine_.disk = static_cast<std::int64_t>(node_.env().files().disk_space(directory).size);
+  budget_ = memory_budget(settings(), machine_);
   const std::int64_t limit = budget_.limit;
-  guard_.set_total(settings().is_automatic ? total_bytes_ : 0, limit);
+  guard_.set_total(settings().is_automatic || settings().budget_bytes != 0 ? budget_.total : 0,
+                   limit);
   const auto workers = static_cast<std::int64_t>(shares_.size());
-  const std::int64_t for_script = budget_.second_copy / std::max<std::int64_t>(workers, 2);
   deletion_ = resp::by_server(settings().lazy_eviction ? "UNLINK" : "DEL");
   reserve_ = std::min<std::int64_t>(limit / 1024, 16 * 1024);
   allowance_max_ = limit / 256 / workers;
@@ -54,7 +57,6 @@ void Eviction::on_settings() {
     worker->dispatcher().memory().limit(limit != 0);
     commands::Context& context = worker->dispatcher().context();
     context.memory_limit = limit == 0 ? SIZE_MAX : static_cast<std::size_t>(limit);
-    context.script_bytes_max = for_script == 0 ? SIZE_MAX : static_cast<std::size_t>(for_script);
     context.lfu = settings().policy == EvictionPolicy::volatile_lfu ||
                   settings().policy == EvictionPolicy::allkeys_lfu;
     context.lrm = settings().policy == EvictionPolicy::volatile_lrm ||
@@ -62,6 +64,14 @@ void Eviction::on_settings() {
     context.lfu_decay_minutes = static_cast<std::uint32_t>(settings().lfu_decay_time.count());
     context.lfu_log_factor = settings().lfu_log_factor;
   }
+}
+
+std::int64_t Eviction::lendable(std::int64_t clients_bytes, std::int64_t present) const {
+  if (!settings().is_automatic || budget_.total == MemoryBudget::kUnknown) return 0;
+  const std::int64_t data = static_cast<std::int64_t>(node_.env().allocated_bytes()) -
+                            clients_bytes - static_cast<std::int64_t>(interpreter_bytes());
+  const std::int64_t wanted = budget_.lendable(data);
+  return present != 0 && std::abs(wanted - present) < budget_.total / 64 ? present : wanted;
 }
 
 void Eviction::on_new_limit() {
@@ -164,6 +174,27 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
 bool Eviction::is_full(Instant now) const {
   const bool can_evict = !is_forbidden() && !has_failed_;
   return is_enforced(now) && (guard_.is_exhausted() || (!can_evict && excess() > 0));
+}
+
+// The keys of these slots cannot be evicted until the move is complete.
+Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
+  const Instant now = node_.workers()[dispatcher.worker()]->loop().now();
+  Instant& admitted_at = shares_[dispatcher.worker()].import_admitted_at;
+  if (admitted_at == now) return {};
+  const bool has_limit = budget_.limit != 0;
+  const auto data = [this] {
+    return static_cast<std::int64_t>(node_.env().allocated_bytes() -
+                                     std::min(bytes_not_counted(), node_.env().allocated_bytes()));
+  };
+  const bool has_room = has_limit
+                            ? (!is_forbidden() && !has_failed_) || data() < budget_.limit / 100 * 99
+                            : budget_.spare(data() / 11 * 10) > 0;
+  if (has_room) admitted_at = now;
+  if (has_room) return {};
+  return fail(Errc::custom,
+              fmt::format("OOM The target has no room for the slots within its {} of {}.",
+                          has_limit ? "maxmemory" : "memory-budget",
+                          memory_text(has_limit ? budget_.limit : budget_.total)));
 }
 
 void Eviction::tick() {

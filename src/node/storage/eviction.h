@@ -32,6 +32,7 @@ class Eviction final : public dispatch::MemoryLimit {
 
   bool make_room(dispatch::Dispatcher& dispatcher) override;
   bool is_full(Instant now) const override;
+  Result<> admit_import(dispatch::Dispatcher& dispatcher) override;
   // Ten times a second, for memory that no write asks for, such as that of clients' replies.
   void tick();
   void stop() { node_.env().main_loop().cancel(std::exchange(next_slice_, TimerId::none)); }
@@ -43,7 +44,9 @@ class Eviction final : public dispatch::MemoryLimit {
   // Active sites that have too many keys after a merge then evict the same ones, not twice as many.
   void use_common_order();
   const MemoryBudget& budget() const { return budget_; }
-  MemoryGuard& guard() { return guard_; }
+  const Machine& machine() const { return machine_; }
+  // What clients and scripts may borrow together; 0: any amount. It changes only in large steps.
+  std::int64_t lendable(std::int64_t clients_bytes, std::int64_t present) const;
 
   // How long memory has been above maxmemory: in all, and since it last rose above.
   struct Exceeded {
@@ -65,7 +68,8 @@ class Eviction final : public dispatch::MemoryLimit {
   struct alignas(64) Share {  // a worker's
     explicit Share(unsigned databases) : pool(databases) {}
     store::EvictionPool pool;
-    unsigned database = 0;  // that was looked at last
+    unsigned database = 0;         // that was looked at last
+    Instant import_admitted_at{};  // the turn of the worker
   };
   struct Round {
     Outcome outcome = Outcome::done;
@@ -89,7 +93,8 @@ class Eviction final : public dispatch::MemoryLimit {
   void report_limit();
 
   Node& node_;
-  const std::int64_t total_bytes_;  // of the machine, or the limit of the container
+  Machine machine_;
+  std::string measured_directory_;  // whose disk is in machine_
   std::vector<Share> shares_;
   MemoryGuard guard_{node_};
   // As the settings say.

@@ -63,7 +63,6 @@ void MemoryGuard::relieve() {
         "that. Writes that need memory are refused from {} % on.",
         percent_.load(), memory_text(total_), memory_text(held), kExhaustedPercent);
   }
-  if (held > total_ / 16) return end_snapshots_();
   // A snapshot would keep the evicted keys.
   if (!snapshots.is_walking()) reduction_ = std::min(reduction_ + limit_ / 100, limit_ / 2);
 }

@@ -1,16 +1,15 @@
-// MemoryGuard: with `maxmemory-auto`, keeps the resident memory of the process below that of its
-// container. The limit on the data is not enough for that while the allocator holds many free or
-// half-empty pages. docs/memory.md lists the steps.
+// MemoryGuard: with `maxmemory-auto` or `memory-budget`, keeps the resident memory of the process
+// within the budget. The limit on the data is not enough for that while the allocator holds many
+// free or half-empty pages. docs/memory.md lists the steps.
 //
-// Vocabulary   Memory is *short* above 90 % of the container, and *exhausted* above 95 %. The
+// Vocabulary   Memory is *short* above 90 % of the budget, and *exhausted* above 95 %. The
 //              *reduction* is how much lower the limit on the data is for the time being.
 // Cost         The further the process is from the limit, the more rarely its size is read.
-// Threads      look() and the figures: any worker. set_total(): alone on the node. The rest, and
-//              the callback: the main worker.
+// Threads      look() and the figures: any worker. set_total(): alone on the node. The rest: the main
+//              worker.
 #pragma once
 
 #include <atomic>
-#include <functional>
 
 #include "node/node.h"
 
@@ -20,10 +19,8 @@ class MemoryGuard {
  public:
   explicit MemoryGuard(Node& node) : node_(node) {}
 
-  // `total` is the memory of the container, and `limit` that for the data. 0 turns the guard off.
+  // `total` is the budget, and `limit` that for the data. 0 turns the guard off.
   void set_total(std::int64_t total, std::int64_t limit);
-  // Called when memory is short and snapshots hold much of it.
-  void on_costly_snapshots(std::function<void()> end_them) { end_snapshots_ = std::move(end_them); }
   // Reads the size of the process if that is due. `loop` is the caller's.
   void look(const Loop& loop);
   void tick();
@@ -38,7 +35,6 @@ class MemoryGuard {
   void relieve();
 
   Node& node_;
-  std::function<void()> end_snapshots_;
   std::int64_t total_ = 0, limit_ = 0;
   std::atomic<Instant> next_look_{};
   std::atomic<std::int64_t> percent_ = 0, reduction_ = 0;

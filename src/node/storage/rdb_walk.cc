@@ -5,6 +5,7 @@
 
 #include "base/spare_room.h"
 #include "commands/lfu.h"
+#include "node/storage/transit.h"
 
 namespace banyan::node {
 
@@ -28,13 +29,15 @@ persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
 
 }  // namespace
 
-RdbWalk::RdbWalk(store::Keyspace& keyspace, const Options& options, UnixMs now)
-    : keyspace_(keyspace),
+RdbWalk::RdbWalk(Node& node, const Options& options, UnixMs now)
+    : keyspace_(node.keyspace()),
+      spool_(node.transit().spool()),
+      losses_seen_(spool_.losses()),
       options_(options),
       now_(now),
-      encoder_(ends_, encoding_of(keyspace, options.encoding)),
-      open_chunk_(keyspace.snapshots().memory(), 2 * kChunkBytes),
-      announced_(keyspace.database_count()) {
+      encoder_(ends_, encoding_of(keyspace_, options.encoding)),
+      open_chunk_(keyspace_.snapshots().memory(), 2 * kChunkBytes),
+      announced_(keyspace_.database_count()) {
   encoder_.begin(options.info);
   for (const std::string& library : options.functions) encoder_.function(library);
   walk_ = keyspace_.begin_walk(*this, options.only);
@@ -59,6 +62,13 @@ void RdbWalk::abandon() {
   half_ = nullptr;
   std::ranges::move(kept_, std::back_inserter(written_));
   kept_.clear();
+}
+
+void RdbWalk::lose(Error error) {
+  std::vector<RdbTarget*> targets = targets_;
+  abandon();
+  targets_ = std::move(targets);
+  outcome_ = std::unexpected(std::move(error));
 }
 
 void RdbWalk::select(std::string& out, unsigned database) {
@@ -184,22 +194,15 @@ bool RdbWalk::write_site_state() {
 }
 
 void RdbWalk::Chunks::close() {
-  struct Charged {
-    store::Charge charge;
-    std::string bytes;
-  };
   if (!full.empty()) free_spare_room(open);  // it may have to wait for long
-  const std::size_t bytes = heap_bytes(open);
-  const auto chunk =
-      std::make_shared<Charged>(Charged{store::Charge(memory, bytes), std::exchange(open, {})});
-  full.emplace_back(chunk, &chunk->bytes);
+  full.push_back(spool->keep(std::exchange(open, {})));
   open.reserve(2 * kChunkBytes - 1);
 }
 
-Chunk RdbWalk::Chunks::take_first() {
+ParcelPtr RdbWalk::Chunks::take_first() {
   CHECK(!empty());
   if (full.empty()) close();
-  Chunk first = std::move(full.front());
+  ParcelPtr first = std::move(full.front());
   full.pop_front();
   return first;
 }
@@ -213,14 +216,19 @@ void RdbWalk::Chunks::append(Chunks&& others) {
 
 // Hands out the next chunk if it is full or, at the end of the stream, not empty.
 bool RdbWalk::hand_out(bool last) {
-  Chunk chunk;
+  ParcelPtr parcel;
   walk_->locked([&] {
     const bool is_full = !chunks_.full.empty() || chunks_.open.size() >= kChunkBytes;
-    if (is_full || (last && !chunks_.empty())) chunk = chunks_.take_first();
+    if (is_full || (last && !chunks_.empty())) parcel = chunks_.take_first();
   });
-  if (chunk == nullptr) return false;
-  encoder_.pass(*chunk);
-  give(chunk);
+  if (parcel == nullptr) return false;
+  const Result<Chunk> chunk = parcel->read();
+  if (!chunk) {
+    lose(chunk.error());
+    return false;
+  }
+  encoder_.pass(**chunk);
+  give(*chunk);
   return true;
 }
 
@@ -231,25 +239,39 @@ void RdbWalk::give_encoded() {
 }
 
 void RdbWalk::give(const Chunk& chunk) {
+  if (!outcome_) return;
   const std::vector<RdbTarget*> targets = targets_;
   for (RdbTarget* target : targets) target->on_chunk(chunk);
 }
 
 bool RdbWalk::is_target_behind() const {
-  return std::any_of(targets_.begin(), targets_.end(), [](const RdbTarget* target) {
-    return target->bytes_behind() > kBehindBytesMax;
-  });
+  return outcome_ && std::ranges::any_of(targets_, [](const RdbTarget* target) {
+           return target->bytes_behind() > kBehindBytesMax;
+         });
+}
+
+// The old values that readers keep can go to disk only as chunks. Returns false if there are none.
+bool RdbWalk::write_ahead() {
+  bool has_readers = false;
+  walk_->locked([&] { has_readers = !kept_.empty(); });
+  if (has_readers && !write_kept()) write_piece();  // another value is half written
+  return has_readers;
 }
 
 bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
   if (is_over()) return false;
-  if (delay != nullptr && (!delay->is_on() || targets_.empty())) delay = nullptr;
+  if (delay != nullptr && (!delay->is_on() || targets_.empty() || !outcome_)) delay = nullptr;
   const Worker::Inside inside(worker);
+  if (std::exchange(losses_seen_, spool_.losses()) != spool_.losses() && is_target_behind())
+    lose(Error(Errc::err, spool_.loss()));
   const Instant end = worker.loop().precise_now() + budget;
   if (worker.loop().now() >= next_release_) release_written(worker);
   if (encoder_.size() != 0) give_encoded();
   do {
-    if (is_target_behind()) return false;
+    if (is_target_behind()) {
+      if (spool_.wants_more() && write_ahead()) continue;
+      return false;
+    }
     if (hand_out(false)) continue;
     if (delay != nullptr && delay->must_wait()) return false;
     if (write_kept()) continue;
@@ -289,7 +311,7 @@ void RdbWalk::write_piece(KeyDelay& delay) {
 
 void RdbWalk::finish(Worker& worker) {
   CHECK(half_ == nullptr && aside_.empty() && kept_.empty());
-  walk_->locked([&] { CHECK(targets_.empty() || walk_->keys_done() == keys_total_); });
+  walk_->locked([&] { CHECK(targets_.empty() || !outcome_ || walk_->keys_done() == keys_total_); });
   while (hand_out(true)) {
   }
   encoder_.end();
@@ -300,7 +322,8 @@ void RdbWalk::finish(Worker& worker) {
   });
   std::shared_ptr<store::Walk> walk = std::exchange(walk_, nullptr);
   const std::vector<RdbTarget*> targets = std::exchange(targets_, {});
-  for (RdbTarget* target : targets) target->on_end();
+  for (RdbTarget* target : targets)
+    outcome_ ? target->on_end() : target->on_failure(outcome_.error());
   // This may be the last reference to flushed tables: freeing them may take long.
   worker.loop().offload([walk = std::move(walk)]() mutable { walk = nullptr; }, [] {});
 }

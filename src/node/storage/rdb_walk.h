@@ -17,12 +17,13 @@
 //              writers save ahead of the walk are never held back.) A piece exceeds its limit by
 //              one element at most. A configured delay applies to keys that the walk saves, not to
 //              those that writers save.
-// Memory       Chunks, and what only readers need, are charged as TransferMemory. Each entry is
-//              saved once, so the walk holds at most about one copy of the data of its cut.
+// Memory       Chunks wait in the spool, and what only readers need is charged as TransferMemory.
+//              While memory is short, the values of readers are written ahead of the targets.
 // Threads      The main worker's. Other workers write entries, and make readers, under the
 //              snapshots' lock.
 // Failure      A target that fails is dropped. When none is left, the walk goes on to its end
-//              without output, as data/store/snapshot.h requires.
+//              without output, as data/store/snapshot.h requires. So it does if the spool loses its
+//              chunks, and the targets hear of that at the end.
 #pragma once
 
 #include <deque>
@@ -35,21 +36,16 @@
 #include "data/store/snapshot.h"
 #include "node/clients/worker.h"
 #include "node/storage/key_delay.h"
+#include "node/storage/spool.h"
 
 namespace banyan::node {
-
-using Chunk = std::shared_ptr<const std::string>;
-
-// What the allocator has set aside for the text.
-inline std::size_t heap_bytes(const std::string& text) {
-  const bool is_inline = text.capacity() == std::string().capacity();
-  return is_inline ? 0 : encodings::allocation_class(text.capacity() + 1);
-}
 
 class RdbTarget {
  public:
   virtual void on_chunk(const Chunk& chunk) = 0;
   virtual void on_end() = 0;  // all chunks were given
+  // Called instead of on_end() if the rest of the stream is lost.
+  virtual void on_failure(const Error& error) = 0;
   // Bytes that were taken, but not sent or written yet.
   virtual std::size_t bytes_behind() const = 0;
 
@@ -69,7 +65,7 @@ class RdbWalk final : private store::SnapshotSink {
     std::vector<std::string> functions{};  // the texts of the libraries
   };
   // Requires: the caller is alone on the node (this is the cut).
-  RdbWalk(store::Keyspace& keyspace, const Options& options, UnixMs now);
+  RdbWalk(Node& node, const Options& options, UnixMs now);
   ~RdbWalk();  // requires: is_over()
 
   void add_target(RdbTarget& target) { targets_.push_back(&target); }
@@ -93,8 +89,8 @@ class RdbWalk final : private store::SnapshotSink {
 
   // A queue of chunks.
   struct Chunks {
-    std::shared_ptr<store::TransferMemory> memory;
-    std::deque<Chunk> full{};
+    Spool* spool;
+    std::deque<ParcelPtr> full{};
     std::string open{};  // the last one, which is being filled
 
     // The string to append to.
@@ -105,7 +101,7 @@ class RdbWalk final : private store::SnapshotSink {
     }
     void close();
     bool empty() const { return full.empty() && open.empty(); }
-    Chunk take_first();  // requires: not empty
+    ParcelPtr take_first();  // requires: not empty
     void append(Chunks&& others);
   };
 
@@ -134,9 +130,14 @@ class RdbWalk final : private store::SnapshotSink {
   bool is_target_behind() const;
   void finish(Worker& worker);
   void release_written(Worker& worker);
-  Chunks no_chunks() const { return {keyspace_.snapshots().memory()}; }
+  bool write_ahead();
+  void lose(Error error);
+  Chunks no_chunks() const { return {&spool_}; }
 
   store::Keyspace& keyspace_;
+  Spool& spool_;
+  std::uint64_t losses_seen_;  // of the spool
+  Result<> outcome_;
   Options options_;
   UnixMs now_;
   std::string ends_;  // the beginning of the stream, later its end

@@ -87,6 +87,10 @@ class Snapshots::FileTarget final : public RdbTarget {
           shared->target->owner_.on_file_over(ok, error, shared->bytes);
         });
   }
+  void on_failure(const Error& error) override {
+    loop_.offload([shared = shared_, error] { shared->result = std::unexpected(error); }, [] {});
+    on_end();
+  }
   std::size_t bytes_behind() const override { return behind_; }
 
  private:
@@ -149,8 +153,10 @@ void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content
     if (content) {
       walk_options.with_keys = content->with_keys;
       walk_options.encoding.format = content->format;
+      if (content->is_compressed_later)
+        walk_options.encoding.compression = persist::Compression::off;
     }
-    walk_ = std::make_unique<RdbWalk>(node_.keyspace(), walk_options, now);
+    walk_ = std::make_unique<RdbWalk>(node_, walk_options, now);
     dirty_at_cut_ = count_changes(node_);
     node_.log().forget_database();
     at_cut();
@@ -202,7 +208,7 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(Base file) {
   if (is_torn_ && kind_ != Kind::copy)
     return fail(
-        "this replica has applied only part of a transaction, and cannot save until it has "
+        "this replica has only part of a transaction or of its data, and cannot save until it has "
         "completed a full synchronisation");
   if (kind_ == Kind::save) {
     if (node_.policy().loading) return fail("this server has not loaded all its data yet");
@@ -372,6 +378,7 @@ Result<> Snapshots::write_now(const Base& file) {
     void on_end() override {
       if (result) result = writer->commit();
     }
+    void on_failure(const Error& error) override { result = std::unexpected(error); }
     std::size_t bytes_behind() const override { return 0; }
   } target;
   TRY(target.writer, open(file));

@@ -54,8 +54,8 @@ class Snapshots {
   const SaveStats& stats() const { return stats_; }
   SaveStats& stats() { return stats_; }
 
-  // The data are *torn* while a replica holds a part of a transaction. No file is begun then, since
-  // the next start would take it for a copy. A snapshot with an earlier cut goes on.
+  // The data are *torn* while a replica holds a part of a transaction, or has freed its data to
+  // load others. No file is begun then, since the next start would take it for a copy.
   void set_torn(bool is_torn) { is_torn_ = is_torn; }
   bool is_torn() const { return is_torn_; }
 
@@ -80,6 +80,7 @@ class Snapshots {
   struct Content {
     bool with_keys;
     config::RdbFormat format;
+    bool is_compressed_later = false;  // as a whole, which gains more than value by value
   };
   // The targets must outlive the walk, or be dropped.
   void start_sockets(const std::vector<RdbTarget*>& targets, SocketSnapshotOwner& owner,

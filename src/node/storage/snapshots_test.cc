@@ -10,9 +10,11 @@ namespace {
 struct Collector final : node::RdbTarget {
   void on_chunk(const node::Chunk& chunk) override { bytes += *chunk; }
   void on_end() override { is_through = true; }
-  std::size_t bytes_behind() const override { return 0; }
+  void on_failure(const Error& error) override { failure = error.describe(); }
+  std::size_t bytes_behind() const override { return behind; }
 
-  std::string bytes;
+  std::string bytes, failure;
+  std::size_t behind = 0;
   bool is_through = false;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "deploy/reading.h"
+#include "node/storage/memory_budget.h"
 
 namespace banyan::kubernetes {
 
@@ -24,12 +25,16 @@ Result<Resource> read_resource(const Owner& owner, const Object& spec, const Def
     tls->ca_file = fmt::format("{}/{}", kInternalFolder, kAuthorityKey);
   }
   // By default, the limit is the one from which maxmemory-auto derives at least `memory`; see
-  // docs/memory.md.
+  // docs/memory.md. Another image may have an earlier version, which needs room for two copies.
   if (const Object& given = resource.given_resources("servers"); !given.is_null())
     description.container_bytes =
         static_cast<std::int64_t>(std::min(bytes_in(at(given, "limits.memory")), 1e15));
   else if (description.memory != 0)
-    description.container_bytes = ((description.memory >> 20) * 27 / 10 + 64) << 20;
+    description.container_bytes =
+        (description.image == defaults.image
+             ? (node::MemoryBudget::needed_for(description.memory) >> 20) + 32
+             : (description.memory >> 20) * 27 / 10 + 64)
+        << 20;
   return resource;
 }
 
@@ -58,8 +63,9 @@ const Object& Resource::given_resources(Bytes role) const {
 std::string Resource::volume_size() const {
   constexpr std::int64_t kGibibyte = 1 << 30;
   if (!description.storage_size.empty()) return description.storage_size;
-  const std::int64_t data =
-      description.memory != 0 ? description.memory : description.container_bytes * 10 / 27;
+  const std::int64_t data = description.memory != 0
+                                ? description.memory
+                                : node::MemoryBudget{description.container_bytes}.for_data();
   return fmt::format("{}Gi", std::max<std::int64_t>((4 * data + kGibibyte - 1) / kGibibyte, 1));
 }
 

@@ -111,7 +111,8 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
             .pause = &pause_,
             .persistence = &persistence_,
             .shutdown = &shutdown_,
-            .slow_log = &slow_log_};
+            .slow_log = &slow_log_,
+            .transit = &transit_};
   shared_.slow_commands = &slow_log_;
   shared_.refusals = &denials_;
   shared_.memory_limit = &eviction_;
@@ -122,8 +123,6 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
   snapshots_ = std::make_unique<Snapshots>(*this);
   parts_.snapshots = snapshots_.get();
   replication_ = std::make_unique<Replication>(*this);
-  eviction_.guard().on_costly_snapshots(
-      [this] { replication_->replicas().close_syncing("the process is short of memory"); });
   parts_.replication = replication_.get();
   if (settings().cluster.enabled && !config_.is_sentinel()) {
     cluster_driver_ = std::make_unique<ClusterDriver>(*this);
@@ -186,10 +185,7 @@ void Server::apply_limits() {
   limits_.pubsub_output = s.limits.pubsub_output;
   limits_.idle_timeout = s.network.idle_timeout;
   eviction_.on_settings();
-  const MemoryBudget& budget = eviction_.budget();
-  limits_.clients_bytes = client_memory_limit(
-      s.memory.clients_max != 0 ? s.memory.clients_max : budget.second_copy / 2, budget.limit);
-  client_memory_.set_limit(limits_.clients_bytes);
+  lend_memory(eviction_.lendable(client_memory_.total(), 0));
   shared_.string_bytes_max = static_cast<std::size_t>(s.limits.bulk_bytes);
   users_.set_channels_default(s.security.pubsub_default == config::PubsubDefault::all_channels);
   denials_.with_log(
@@ -221,6 +217,19 @@ void Server::apply_limits() {
     context.expiry_deletion = s.memory.lazy_expire ? "UNLINK" : "DEL";
     context.own_deletion = s.memory.lazy_server_del ? "UNLINK" : "DEL";
   }
+}
+
+// Alone on the node. Clients get one half, and the scripts of all workers the other.
+void Server::lend_memory(std::int64_t bytes) {
+  lent_bytes_ = bytes;
+  const std::int64_t for_clients = settings().memory.clients_max;
+  limits_.clients_bytes =
+      client_memory_limit(for_clients != 0 ? for_clients : bytes / 2, eviction_.budget().limit);
+  client_memory_.set_limit(limits_.clients_bytes);
+  const std::size_t for_script =
+      static_cast<std::size_t>(bytes) / std::max<std::size_t>(workers_.size(), 2);
+  for (const auto& worker : workers_)
+    worker->dispatcher().context().script_bytes_max = bytes == 0 ? SIZE_MAX : for_script;
 }
 
 // Subscribers to keyspace events count as interested.
@@ -369,7 +378,8 @@ bool Server::end_turn() {
   bool more = persistence_.step();
   more = snapshots_->step() || more;
   more = active_site_.on_turn() || more;
-  replication_->on_turn();
+  more = replication_->on_turn() || more;
+  transit_.on_turn();
   return (cluster_driver_ != nullptr && cluster_driver_->on_turn()) || more;
 }
 
@@ -390,6 +400,10 @@ void Server::tick() {
   watch_certificates();
   active_expiry_.tick(main_worker());
   eviction_.tick();
+  transit_.tick();
+  if (const std::int64_t bytes = eviction_.lendable(client_memory_.total(), lent_bytes_);
+      bytes != lent_bytes_)
+    main_worker().dispatcher().change_alone([&] { lend_memory(bytes); });
   defragmentation_.tick();
   sweep_tracking(main_worker());
   if (policy_.is_replica)

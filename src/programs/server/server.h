@@ -32,6 +32,7 @@
 #include "node/storage/eviction.h"
 #include "node/storage/persistence.h"
 #include "node/storage/snapshots.h"
+#include "node/storage/transit.h"
 #include "programs/server/oom_score.h"
 
 namespace banyan {
@@ -86,6 +87,7 @@ class Server final : public Node {
   void refuse(Stream& stream, Bytes why);
   bool is_protected_from(const Address& peer) const;
   void tick();
+  void lend_memory(std::int64_t bytes);
   void set_slow_thresholds();
   void set_key_events();
   void add_settings_hooks();  // server_settings.cc
@@ -120,6 +122,7 @@ class Server final : public Node {
   StatusPages status_pages_;
   ActiveExpiry active_expiry_;
   Eviction eviction_;
+  Transit transit_{*this};
   Defragmentation defragmentation_{*this};
   SlowLog slow_log_;
   Pause pause_;
@@ -142,6 +145,7 @@ class Server final : public Node {
   std::atomic<std::uint64_t> connected_ = 0;
   unsigned next_worker_ = 0;
   std::uint64_t ticks_ = 0;
+  std::int64_t lent_bytes_ = 0;  // see Eviction::lendable()
   TimerId tick_timer_ = TimerId::none;
 };
 

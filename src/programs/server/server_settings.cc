@@ -186,6 +186,10 @@ void Server::check_memory_limit() {
   if (settings().memory.is_automatic)
     logger_.notice("With maxmemory-auto, the memory limit is {} ({} bytes).", memory_text(limit),
                    limit);
+  if (const std::int64_t most = eviction_.budget().for_data();
+      settings().memory.is_automatic && settings().memory.max_bytes == 0 && limit < most)
+    logger_.notice("The limit would be {} if 'dir' were on a disk of four times that size.",
+                   memory_text(most));
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
         "maxmemory is only {}, which is less than 1 MB. Check whether its value lacks a unit "
@@ -203,10 +207,11 @@ void Server::add_settings_hooks() {
     apply_limits();
     return {};
   });
-  config_.on_change({"maxmemory", "maxmemory-auto"}, [this](Settings&) -> Result<> {
-    eviction_.on_new_limit();
-    return {};
-  });
+  config_.on_change({"maxmemory", "maxmemory-auto", "memory-budget"},
+                    [this](Settings&) -> Result<> {
+                      eviction_.on_new_limit();
+                      return {};
+                    });
   config_.on_change({}, [this](Settings&) -> Result<> {
     if (cluster_driver_ != nullptr) cluster_driver_->on_settings();
     return {};

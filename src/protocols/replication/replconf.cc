@@ -66,6 +66,7 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "filters")) profile.capa_filters = true;
   if (equals_ignoring_case(value, "rdb-14")) profile.capa_rdb_14 = true;
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
+  if (equals_ignoring_case(value, "zstd")) profile.capa_zstd = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
   if (value.starts_with("has=")) profile.history = quorum::History::parse(value.substr(4));

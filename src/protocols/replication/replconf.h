@@ -46,6 +46,7 @@ struct ReplicaProfile {
   bool fetches = false;       // an elected voter that copies our data although we do not lead
   bool capa_filters = false;  // Banyan only: it supports RedisBloom's types
   bool capa_rdb_14 = false;   // Banyan only: it reads all formats of Redis 8.8 and Valkey 9.1
+  bool capa_zstd = false;     // Banyan only: it wants all that it receives compressed
   bool is_redis_8 = false;    // it has offered a second channel for the snapshot
   bool capa_quorum = false;   // Banyan only: it is in quorum mode, and keeps its promises
   // Banyan only (safekeeping.h). A replica that claims the primary's role reports where its last

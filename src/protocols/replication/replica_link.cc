@@ -118,6 +118,8 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
           "there.",
           out);
     }
+  } else if (is_replacing_) {
+    if (std::exchange(has_socket_, false)) out.emplace_back(Disconnect{});
   } else {
     leave(now, out);
   }
@@ -126,7 +128,7 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
   broken_transfers_ = 0;
   if (std::exchange(lacks_feature_, false)) useless_pause_ = {};
   hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
-  start_attempt(now, "Connecting to the primary {}:{}.", out);
+  if (!is_replacing_) start_attempt(now, "Connecting to the primary {}:{}.", out);
 }
 
 void ReplicaLink::become_primary(Actions& out) {
@@ -164,6 +166,10 @@ void ReplicaLink::start_attempt(Instant now, Bytes headline, Actions& out) {
 // Aborts what is in progress; the data and their position stay.
 void ReplicaLink::leave(Instant now, Actions& out) {
   if (has_snapshot()) out.emplace_back(AbortSnapshot{snapshot_number_});
+  if (std::exchange(is_replacing_, false)) {
+    position_.reset();
+    fault_ = "the snapshot for which it had freed its data";
+  }
   if (has_socket_) out.emplace_back(Disconnect{});
   has_socket_ = false;
   if (state_ == State::psync_sent && hand_over_ == HandOver::wanted) hand_over_ = HandOver::asked;
@@ -346,6 +352,12 @@ void ReplicaLink::handle(const OldDataDropped&, Instant now, Actions& out) {
   if (state_ == State::streaming) retry(now, out);
 }
 
+void ReplicaLink::handle(const MakingRoom& event, Instant, Actions& out) {
+  if (state_ != State::loading_snapshot || event.number != snapshot_number_) return;
+  is_replacing_ = is_torn_ = true;
+  say(Level::notice, "The snapshot is intact, so the old data are freed to make room for it.", out);
+}
+
 void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out) {
   if (state_ != State::loading_snapshot || event.number != snapshot_number_) return;
   if (!event.error.empty()) {
@@ -358,7 +370,7 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
     return retry_later(now, out);
   }
   fault_.clear();
-  is_torn_ = false;
+  is_torn_ = is_replacing_ = false;
   if (position_)
     say(Level::verbose, "The snapshot replaces the previous replication position.", out);
   position_ = incoming_;

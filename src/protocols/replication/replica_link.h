@@ -71,6 +71,11 @@ struct SnapshotFailed {  // it could not be stored
   bool is_unknown = false;  // it has a type or a record that Banyan lacks
 };
 struct OldDataDropped {};  // no room for both: the old data goes before the new is complete
+// The snapshot is complete and checked, and the old data go to make room for it. It is now the only
+// copy, so its load is not given up for another primary.
+struct MakingRoom {
+  std::uint64_t number = 0;
+};
 struct SnapshotLoaded {
   std::uint64_t number = 0;
   std::string error;  // empty: complete and correct
@@ -91,8 +96,8 @@ struct AckRequested {};  // REPLCONF GETACK in the stream
 struct PrimaryReady {};  // it accepts replicas now: do not wait for the next attempt
 using Event = std::variant<TopologyChanged, Connected, ConnectFailed, Closed, ReplyLine,
                            LineTooLong, SnapshotProgress, SnapshotReceived, SnapshotFailed,
-                           OldDataDropped, SnapshotLoaded, StreamBytes, StreamApplied, WriteFailed,
-                           StreamFsynced, AckRequested, PrimaryReady>;
+                           OldDataDropped, MakingRoom, SnapshotLoaded, StreamBytes, StreamApplied,
+                           WriteFailed, StreamFsynced, AckRequested, PrimaryReady>;
 
 // ---- Actions.
 struct Connect {
@@ -179,7 +184,8 @@ class ReplicaLink {
     std::string user{}, password{};
     std::string version{};  // REPLCONF version; empty: not sent
     bool load_from_socket = false;
-    bool wants_file = false;      // does not offer to take a snapshot of unknown length
+    bool wants_file = false;  // does not offer to take a snapshot of unknown length
+    bool wants_compression = false;
     std::uint64_t epoch_min = 0;  // of a voter (protocols/quorum_mode): follows no earlier leader,
     bool acks_at_once = false, acks_disk = false;  // and confirms at once, or what its disk has
     std::int64_t fetches_to = 0;   // a candidate: no snapshot of epoch_min may be shorter
@@ -217,6 +223,8 @@ class ReplicaLink {
   const std::string& load_error() const { return load_error_; }  // of the last snapshot
   // Whether the last failure was a command or a type that Banyan lacks.
   bool lacks_feature() const { return lacks_feature_; }
+  // Between MakingRoom and the end of that load. The driver must end it before a promotion.
+  bool is_replacing() const { return is_replacing_; }
   const LinkTrouble& trouble() const { return trouble_; }
   bool has_unsynced() const;  // the disk has not reported all that took effect
   Instant last_io() const { return last_io_; }
@@ -235,6 +243,7 @@ class ReplicaLink {
   void handle(const link::SnapshotReceived& event, Instant now, link::Actions& out);
   void handle(const link::SnapshotFailed& event, Instant now, link::Actions& out);
   void handle(const link::OldDataDropped& event, Instant now, link::Actions& out);
+  void handle(const link::MakingRoom& event, Instant now, link::Actions& out);
   void handle(const link::SnapshotLoaded& event, Instant now, link::Actions& out);
   void handle(const link::StreamBytes& event, Instant now, link::Actions& out);
   void handle(const link::StreamApplied& event, Instant now, link::Actions& out);
@@ -277,7 +286,7 @@ class ReplicaLink {
   LinkTrouble trouble_;
   std::string fault_, load_error_;
   std::string psync_refusal_;  // the reply after which this attempt has sent SYNC
-  bool is_torn_ = false;
+  bool is_torn_ = false, is_replacing_ = false;
   bool lacks_feature_ = false;
   int broken_transfers_ = 0;  // that the primary has ended, since the stream last began
   Duration useless_pause_{};

@@ -161,6 +161,7 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
     SendCommand capa{
         {"REPLCONF", "capa", "psync2", "capa", "history", "capa", "filters", "capa", "rdb-14"}};
     if (!session_.wants_file) capa.words.insert(capa.words.begin() + 1, {"capa", "eof"});
+    if (session_.wants_compression) capa.words.insert(capa.words.end(), {"capa", "zstd"});
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     if (const quorum::History& own = safekeeping_.history(); !own.line.empty()) {

@@ -129,6 +129,25 @@ TEST_F(ReplicaLinkTest, tells_the_primary_that_it_lives_while_it_loads) {
   EXPECT_EQ(link.state(), State::loading_snapshot);
 }
 
+TEST_F(ReplicaLinkTest, a_snapshot_that_is_the_only_copy_is_not_given_up_for_another_primary) {
+  until_loading();
+  after(MakingRoom{1});
+  after(TopologyChanged{Address{"10.0.0.2", 6379}, std::nullopt});
+  EXPECT_TRUE(find<Disconnect>() && !find<AbortSnapshot>() && !find<Connect>() && link.is_torn());
+  now += 1s;
+  after(SnapshotLoaded{1, ""});
+  ASSERT_TRUE(find<AdoptSnapshot>() && find<Connect>());
+  EXPECT_EQ(find<Connect>()->primary.host, "10.0.0.2");
+  EXPECT_TRUE(link.position() == (Position{kIdA, 500}) && !link.is_torn());
+}
+
+TEST_F(ReplicaLinkTest, a_replica_whose_only_copy_fails_to_load_counts_for_nothing) {
+  until_loading();
+  after(MakingRoom{1});
+  after(SnapshotLoaded{1, "Input/output error"});
+  EXPECT_TRUE(!link.position() && link.is_torn() && !link.fault().empty() && !link.is_replacing());
+}
+
 TEST_F(ReplicaLinkTest, old_data_that_had_to_go_is_never_claimed_again) {
   until_loading();
   after(OldDataDropped{});

@@ -35,6 +35,13 @@ class ChunkWorker final : public RdbTarget {
 
   void on_chunk(const Chunk& chunk) override { give(chunk, false); }
   void on_end() override { give(std::make_shared<const std::string>(), true); }
+  void on_failure(const Error& error) override {
+    env_.main_loop().offload([] {},  // behind the outputs that are under way
+                             [shared = shared_, error] {
+                               if (shared->owner != nullptr)
+                                 shared->owner->on_output_(std::unexpected(error), true);
+                             });
+  }
   std::size_t bytes_behind() const override { return behind_ + unsent_; }
   // Output that waits to be sent also slows down the walk.
   void set_unsent(std::size_t bytes) { unsent_ = bytes; }

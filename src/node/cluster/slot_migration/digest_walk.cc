@@ -61,8 +61,7 @@ DigestWalk::DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::Slo
                        Over over)
     : worker_(node.main_worker()),
       abandoned_(abandoned),
-      walk_(std::make_unique<RdbWalk>(node.keyspace(), walk_options(slots),
-                                      worker_.loop().unix_ms())),
+      walk_(std::make_unique<RdbWalk>(node, walk_options(slots), worker_.loop().unix_ms())),
       digester_(
           node,
           [digester = std::make_shared<Digester>()](Bytes chunk, bool is_last, std::string& out) {

@@ -106,7 +106,7 @@ moving::Progress MigrationSource::look() {
   migration_.keys_sent = stream.keys_sent();
   migration_.lag_bytes = stream.lag() + stream.collected();
   progress.unsent = static_cast<std::int64_t>(migration_.lag_bytes + connection.unsent());
-  progress.collected = static_cast<std::int64_t>(stream.collected());
+  progress.collected = static_cast<std::int64_t>(stream.collected_without_disk());
   progress.is_at_mark = stream.is_at_mark();
   return progress;
 }
@@ -129,7 +129,11 @@ void MigrationSource::carry_out(const moving::Actions& actions) {
 }
 
 void MigrationSource::ask(const moving::Ask& action) {
-  if (attempt_->stream) attempt_->stream->flush_writes();
+  if (!attempt_->stream) return send_question(action);
+  attempt_->stream->after_writes([this, action] { send_question(action); });
+}
+
+void MigrationSource::send_question(const moving::Ask& action) {
   if (paused_at_ && node_.active_site().is_on() && !std::exchange(attempt_->has_sent_site, true))
     attempt_->connection.send({"CLUSTER", "SYNCSLOTS", "SITE",
                                node_.active_site().export_slots(site_slots(migration_.slots))},

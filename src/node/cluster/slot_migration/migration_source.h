@@ -45,6 +45,7 @@ class MigrationSource {
   void tell(const cluster::slot_migration::Event& event);
   void carry_out(const cluster::slot_migration::Actions& actions);
   void ask(const cluster::slot_migration::Ask& action);
+  void send_question(const cluster::slot_migration::Ask& action);
   void send_functions();
   void copy();
   void take_digest();

@@ -4,6 +4,7 @@
 
 #include "data/persist/rdb_to_commands.h"
 #include "node/log/log_history.h"
+#include "node/storage/transit.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -22,6 +23,8 @@ SlotStream::SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection
                        const cluster::SlotSet& slots, OnRefused on_refused)
     : node_(node),
       worker_(node.main_worker()),
+      spool_(node.transit().spool()),
+      losses_seen_(spool_.losses()),
       abandoned_(abandoned),
       connection_(connection),
       on_refused_(std::move(on_refused)),
@@ -40,8 +43,7 @@ SlotStream::SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection
           }) {
   node_.log_history().keep_active(true);
   worker_.alone([&] {
-    walk_ =
-        std::make_unique<RdbWalk>(node_.keyspace(), walk_options(slots), worker_.loop().unix_ms());
+    walk_ = std::make_unique<RdbWalk>(node_, walk_options(slots), worker_.loop().unix_ms());
     reader_ = log::Reader::open(node_.log(), node_.log().next());
     node_.log().forget_database();  // what the filter reads first says which it is for
   });
@@ -89,12 +91,17 @@ bool SlotStream::step() {
     result_ = fail("the data were replaced");
     return false;
   }
+  if (std::exchange(losses_seen_, spool_.losses()) != spool_.losses() && !collected_.empty()) {
+    result_ = fail(spool_.loss());
+    return false;
+  }
   bool more = collect();
   const std::size_t extra_reads =
       std::min(static_cast<std::size_t>(reader_->lag_bytes()) / kLagPerRead, kExtraReadsMax);
   for (std::size_t i = 0; i < extra_reads && more && result_; ++i) more = collect();
-  if (sends_writes_ && connection_.unsent() < kUnsentMax) flush_writes();
+  if (sends_writes_) send_collected();
   flush();
+  more = more || (sends_writes_ && !collected_.empty() && connection_.unsent() < kUnsentMax);
   converter_.set_unsent(connection_.unsent());
   if (!walk_->is_over()) more = walk_->step(worker_, kWalkSlice, &delay_) || more;
   return more;
@@ -109,15 +116,13 @@ bool SlotStream::collect() {
   const std::size_t count = reader_->read(pieces, wanted);
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < count && result_; ++i) {
-    if (collected_.empty() || collected_.back().text.size() >= kPieceBytes)
-      collected_.emplace_back();
-    Commands& room = collected_.back();
-    const std::size_t before = room.text.size(), held_before = heap_bytes(room);
-    const Result<std::size_t> appended = filter_.feed(pieces[i], room.text);
+    if (open_.text.size() >= kPieceBytes) close_piece();
+    const std::size_t before = open_.text.size();
+    const Result<std::size_t> appended = filter_.feed(pieces[i], open_.text);
     if (!appended) result_ = std::unexpected(appended.error());
-    room.count += appended.value_or(0);
-    collected_bytes_ += room.text.size() - before;
-    collected_memory_.add(static_cast<std::int64_t>(heap_bytes(room) - held_before));
+    open_.count += appended.value_or(0);
+    collected_bytes_ += open_.text.size() - before;
+    open_memory_.set(heap_bytes(open_));
     bytes += pieces[i].size();
   }
   if (result_) reader_->advance(bytes);
@@ -130,11 +135,43 @@ void SlotStream::send_writes() {
   node_.wake_main();
 }
 
-void SlotStream::flush_writes() {
-  for (Commands& commands : std::exchange(collected_, {}))
-    if (commands.count > 0) send(std::move(commands));
-  collected_bytes_ = 0;
-  collected_memory_.set(0);
+// Beyond the limit for a replica, the writes go to disk even if the budget has room for them.
+void SlotStream::close_piece() {
+  if (open_.text.empty()) return;
+  Commands commands = std::exchange(open_, {});
+  open_memory_.set(0);
+  const std::int64_t limit = node_.settings().limits.replica_output.hard_bytes;
+  const bool is_over = limit > 0 && std::cmp_greater(collected_bytes_, limit);
+  collected_.push_back({.commands = is_over ? spool_.store(std::move(commands.text))
+                                            : spool_.keep(std::move(commands.text)),
+                        .count = commands.count});
+}
+
+void SlotStream::after_writes(Task send_more) {
+  close_piece();
+  collected_.push_back({.then = std::move(send_more)});
+  send_collected();
+}
+
+void SlotStream::send_collected() {
+  while (result_ && connection_.unsent() < kUnsentMax) {
+    if (collected_.empty()) close_piece();
+    if (collected_.empty()) return;
+    Piece piece = std::move(collected_.front());
+    collected_.pop_front();
+    if (piece.then) {
+      piece.then();
+    } else if (const Result<Chunk> text = piece.commands->read(); !text) {
+      result_ = std::unexpected(text.error());
+    } else {
+      collected_bytes_ -= (*text)->size();
+      send({**text, piece.count});
+    }
+  }
+}
+
+std::uint64_t SlotStream::collected_without_disk() const {
+  return spool_.trouble().empty() ? 0 : collected_bytes_;
 }
 
 }  // namespace banyan::node

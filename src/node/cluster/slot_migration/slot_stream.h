@@ -32,8 +32,8 @@ class SlotStream {
   bool step();
   // Sends the collected writes, and those that follow.
   void send_writes();
-  // Sends what is collected, so that a command may follow it.
-  void flush_writes();
+  // Calls `send_more` when all that is collected now has been handed to the connection.
+  void after_writes(Task send_more);
   // Alone on the node: the mark is the present end of the log.
   void mark() { mark_ = node_.log().next(); }
   bool is_at_mark() const { return mark_ && reader_->position() == *mark_; }
@@ -43,6 +43,7 @@ class SlotStream {
   std::uint64_t keys() const { return walk_->keys_total(); }
   std::uint64_t keys_sent() const { return walk_->keys_done(); }
   std::uint64_t collected() const { return collected_bytes_; }
+  std::uint64_t collected_without_disk() const;  // 0 while the disk takes them
   std::uint64_t lag() const { return static_cast<std::uint64_t>(reader_->lag_bytes()); }
 
  private:
@@ -52,13 +53,23 @@ class SlotStream {
     friend std::size_t heap_bytes(const Commands& commands) { return heap_bytes(commands.text); }
   };
 
+  struct Piece {
+    ParcelPtr commands = {};
+    std::size_t count = 0;
+    Task then = {};  // instead of commands
+  };
+
   bool collect();
+  void close_piece();
+  void send_collected();
   void on_converted(Result<Commands> commands, bool is_last);
   void send(Commands commands);
   void flush();
 
   Node& node_;
   Worker& worker_;
+  Spool& spool_;
+  std::uint64_t losses_seen_;  // of the spool
   AbandonedWalks& abandoned_;
   client::Connection& connection_;
   const OnRefused on_refused_;
@@ -68,8 +79,9 @@ class SlotStream {
   ChunkWorker<Commands> converter_;
   std::unique_ptr<log::Reader> reader_;
   std::optional<log::Offset> mark_;
-  store::Charge collected_memory_{node_.keyspace().snapshots().memory()};
-  std::deque<Commands> collected_;
+  std::deque<Piece> collected_;
+  store::Charge open_memory_{node_.keyspace().snapshots().memory()};
+  Commands open_;  // follows the pieces
   std::uint64_t collected_bytes_ = 0;
   // The size and the charge of each piece that the connection still holds.
   std::deque<std::pair<std::size_t, store::Charge>> unsent_;

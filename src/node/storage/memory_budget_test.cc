@@ -1,0 +1,36 @@
+#include "node/storage/memory_budget.h"
+
+#include <gtest/gtest.h>
+
+namespace banyan::node {
+namespace {
+
+constexpr std::int64_t kGib = std::int64_t{1} << 30;
+
+std::int64_t derived(const Machine& machine, std::int64_t maxmemory = 0, std::int64_t budget = 0) {
+  return memory_budget({.max_bytes = maxmemory, .is_automatic = true, .budget_bytes = budget},
+                       machine)
+      .limit;
+}
+
+TEST(MemoryBudgetTest, the_data_get_three_quarters_of_the_smaller_of_budget_and_machine) {
+  EXPECT_GE(derived({4 * kGib, 100 * kGib}), 3 * kGib);
+  EXPECT_EQ(derived({64 * kGib, 100 * kGib}, 0, 4 * kGib), derived({4 * kGib, 100 * kGib}));
+  EXPECT_EQ(derived({4 * kGib, 100 * kGib}, 0, 64 * kGib), derived({4 * kGib, 100 * kGib}));
+}
+
+TEST(MemoryBudgetTest, the_limit_exceeds_what_fits_twice_only_as_far_as_the_disk_allows) {
+  const std::int64_t twice = MemoryBudget{8 * kGib}.for_two_copies();
+  EXPECT_EQ(derived({8 * kGib, 0}), twice);
+  EXPECT_EQ(derived({8 * kGib, 10 * kGib}), twice);
+  EXPECT_EQ(derived({8 * kGib, 16 * kGib}), 4 * kGib);
+  EXPECT_EQ(derived({8 * kGib, 10 * kGib}, 5 * kGib), 5 * kGib);
+}
+
+TEST(MemoryBudgetTest, the_memory_that_data_need_is_enough_for_them) {
+  for (const std::int64_t data : {kGib / 16, kGib + 7, 100 * kGib})
+    EXPECT_GE(MemoryBudget{MemoryBudget::needed_for(data)}.for_data(), data);
+}
+
+}  // namespace
+}  // namespace banyan::node
