@@ -1,9 +1,10 @@
 // What workers cost each other: pipelined writes of one and of two threads to the same keyspace,
-// without sockets, and appends to the replication log alone. The appends are the serial part of a
-// write, so their rate with two threads is about the most that any number of workers can reach.
+// without sockets, and appends to the replication log alone. Only the reservation of an append is
+// serial, so any number of workers can reach at least the rate of appends with two threads.
 #include <benchmark/benchmark.h>
 #include <fmt/core.h>
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -59,19 +60,33 @@ void set(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * kPipeline);
 }
 
+// Appends groups of as many SETs as the argument says.
 void append(benchmark::State& state) {
   static const std::unique_ptr<log::Log> log = [] {
-    auto made = std::make_unique<log::Log>(1 << 20);
+    auto made = std::make_unique<log::Log>(1 << 20, 2);
     made->activate(log::Offset(0));
     return made;
   }();
-  const std::string entry = set_request(0);
-  for (auto _ : state) log->append({.database = 0}, entry);
+  const auto worker = static_cast<unsigned>(state.thread_index());
+  std::string entry;
+  for (std::int64_t i = 0; i < state.range(0); ++i) entry += set_request(0);
+  for (auto _ : state) log->append({.database = 0}, entry, worker);
+  state.SetItemsProcessed(state.iterations() * state.range(0));
+}
+
+// Two threads take turns to write one cache line. No append that follows another core's costs less.
+void line_transfer(benchmark::State& state) {
+  alignas(64) static std::atomic<int> turn = 0;
+  const int own = state.thread_index();
+  for (auto _ : state) {
+    for (int expected = own; !turn.compare_exchange_weak(expected, 1 - own);) expected = own;
+  }
   state.SetItemsProcessed(state.iterations());
 }
 
 BENCHMARK(set<false>)->Name("set")->ThreadRange(1, 2)->UseRealTime();
 BENCHMARK(set<true>)->Name("set_with_log")->ThreadRange(1, 2)->UseRealTime();
-BENCHMARK(append)->ThreadRange(1, 2)->UseRealTime();
+BENCHMARK(append)->Arg(1)->Arg(16)->ThreadRange(1, 2)->UseRealTime();
+BENCHMARK(line_transfer)->Threads(2)->UseRealTime();
 
 }  // namespace

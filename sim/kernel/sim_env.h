@@ -49,7 +49,8 @@ class SimEnv final : public Env, public HostServices {
   bool has_threads() const override { return has_threads_; }
   // For a world that looks for no races, before it creates the node.
   void do_without_threads() { has_threads_ = false; }
-  unsigned cpu_count() const override { return 1; }
+  unsigned cpu_count() const override { return cpu_count_; }
+  void set_cpu_count(unsigned count) { cpu_count_ = count; }  // before the node is created
   Files& files() override { return files_; }
   UnixMs unix_ms() override { return place_.clock.unix_ms(place_.scheduler.now()); }
   void fill_random(std::span<char> to) override;
@@ -98,6 +99,7 @@ class SimEnv final : public Env, public HostServices {
   int oom_score_ = 0, oom_score_min_ = -1000;
   std::string process_title_;
   bool is_stopping_ = false;
+  unsigned cpu_count_ = 1;
   bool has_threads_ = true;
 };
 

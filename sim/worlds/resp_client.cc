@@ -12,6 +12,13 @@ bool is_message(const resp::Value& value) {
          (value.items[0].text == "message" || value.items[0].text == "smessage");
 }
 
+std::string request_of(const RespClient::Words& words) {
+  const std::vector<Bytes> views(words.begin(), words.end());
+  std::string request;
+  resp::append_command(request, views);
+  return request;
+}
+
 }  // namespace
 
 void RespClient::connect(NodeId node, std::uint16_t port) {
@@ -24,17 +31,16 @@ void RespClient::connect(NodeId node, std::uint16_t port) {
   id_ = std::to_string(call({"CLIENT", "ID"}).integer);
 }
 
-void RespClient::say(const Words& words) {
-  const std::vector<Bytes> views(words.begin(), words.end());
-  std::string request;
-  resp::append_command(request, views);
-  client_.send(request);
-}
+void RespClient::say(const Words& words) { client_.send(request_of(words)); }
 
-RespClient::Ticket RespClient::ask(const Words& words) {
-  say(words);
-  std::string& question = questions_.emplace_back();
-  for (const std::string& word : words) question += (question.empty() ? "" : " ") + word;
+RespClient::Ticket RespClient::ask_all(std::span<const Words> commands) {
+  std::string requests;
+  for (const Words& words : commands) {
+    requests += request_of(words);
+    std::string& question = questions_.emplace_back();
+    for (const std::string& word : words) question += (question.empty() ? "" : " ") + word;
+  }
+  client_.send(requests);
   return Ticket{questions_.size() - 1};
 }
 

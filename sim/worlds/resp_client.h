@@ -8,6 +8,7 @@
 #pragma once
 
 #include <deque>
+#include <span>
 
 #include "resp/reply_parser.h"
 #include "sim/kernel/client.h"
@@ -30,7 +31,9 @@ class RespClient {
 
   // For what has no reply.
   void say(const Words& words);
-  Ticket ask(const Words& words);
+  Ticket ask(const Words& words) { return ask_all({&words, 1}); }
+  // Sends a pipeline in one piece. The ticket is that of the last reply.
+  Ticket ask_all(std::span<const Words> commands);
   bool is_answered(Ticket ticket);
   resp::Value reply(Ticket ticket);  // waits for it
   resp::Value call(const Words& words) { return reply(ask(words)); }

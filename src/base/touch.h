@@ -20,6 +20,16 @@ inline void prefetch_line(const void* at) {
   asm volatile("");  // an effect
 }
 
+// The same for a line that this thread will write, and that another core may have written last.
+inline void prefetch_line_to_write(const void* at) {
+#if defined(__x86_64__)
+  asm volatile("prefetchw (%0)" : : "r"(at));  // the builtin needs a newer target than ours
+#else
+  __builtin_prefetch(at, 1);
+  asm volatile("");
+#endif
+}
+
 // The line `offset` bytes after `at`. `at` may be null, to which a pointer's + must not be applied.
 inline void prefetch_line(const void* at, std::uintptr_t offset) {
   prefetch_line(reinterpret_cast<const void*>(reinterpret_cast<std::uintptr_t>(at) + offset));

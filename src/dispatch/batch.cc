@@ -81,7 +81,6 @@ void Batch::add_key(Request& request, Bytes text) {
   } else {
     keyspace_.fill_key(key, text);
   }
-  request.locks |= store::Keyspace::lock_of(key);
   ++request.key_count;
 }
 
@@ -112,8 +111,7 @@ void Batch::prepare_with_care(Request& request) {
   positions_.clear();
   (void)commands::find_keys(*found.spec, words, positions_);  // the handler refuses a bad count
   for (const commands::KeyPosition& position : positions_) add_key(request, words[position.word]);
-  if (found.spec->reads_any_key != nullptr && found.spec->reads_any_key(words))
-    request.locks = store::kAllPartitions;
+  request.reads_any_key = found.spec->reads_any_key != nullptr && found.spec->reads_any_key(words);
 }
 
 }  // namespace banyan::dispatch

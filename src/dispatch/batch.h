@@ -28,11 +28,11 @@ struct Request {
   std::uint32_t word_count;
   std::uint32_t key = 0;  // the first
   std::uint32_t key_count = 0;
-  store::LockSet locks = 0;  // of its keys
-  std::size_t begin, end;    // in the input
+  std::size_t begin, end;  // in the input
   // A command, no subcommand, with as many words as it takes, that runs on any worker beside
   // others.
   bool is_plain = false;
+  bool reads_any_key = false;  // so it needs the locks of all partitions
 };
 
 class Batch {
@@ -71,6 +71,17 @@ class Batch {
   std::span<const store::Key> keys(const Request& request) const {
     DCHECK(request.key + request.key_count <= keys_.size());
     return {keys_.data() + request.key, request.key_count};
+  }
+  // The locks that the request's keys need.
+  void add_locks(const Request& request, store::LockSet& set) const {
+    for (const store::Key& key : keys(request)) set.add(store::partition_of(key.table));
+    if (request.reads_any_key) [[unlikely]]
+      set = keyspace_.all_partitions();
+  }
+  store::LockSet locks(const Request& request) const {
+    store::LockSet set;
+    add_locks(request, set);
+    return set;
   }
 
  private:

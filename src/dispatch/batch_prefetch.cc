@@ -21,8 +21,8 @@ void in_pieces(store::Keyspace& keyspace, unsigned worker, std::span<const store
   constexpr std::size_t kPiece = 64;
   for (std::size_t first = 0, last; first < keys.size(); first = last) {
     last = std::min(first + kPiece, keys.size());
-    store::LockSet set = 0;
-    for (std::size_t k = first; k < last; ++k) set |= store::Keyspace::lock_of(keys[k]);
+    store::LockSet set;
+    for (std::size_t k = first; k < last; ++k) set.add(store::partition_of(keys[k].table));
     const bool announced = keyspace.announce(worker, set);
     fn(first, last, announced);
     if (announced) keyspace.end_shared(worker);
@@ -35,27 +35,25 @@ void Batch::prefetch_entries(unsigned database) {
   // Pipelines are mostly of one kind, and a wrong guess costs little.
   const commands::CommandSpec* const first = requests_.front().found.spec;
   const bool writes = first != nullptr && has(first->flags, commands::Flag::write);
-  if (keyspace_.is_by_slot())  // too many tables for the cache
-    for (const store::Key& key : keys_) {
-      const store::Table* const table = &keyspace_.table(database, key);
-      keyspace_.is_threaded() ? prefetch_line(table) : touch(table);  // others may write to it
-    }
-  in_pieces(keyspace_, worker_, keys_, [&](std::size_t k, std::size_t last, bool announced) {
-    for (; k < last; ++k) {
+  if (keyspace_.is_threaded()) {  // other workers write to these lines
+    for (const Request& request : requests_)
+      if (request.key_count == 1) keyspace_.prefetch_lock(keys_[request.key]);
+    for (const store::Key& key : keys_) prefetch_line(&keyspace_.table(database, key));
+  } else if (keyspace_.is_by_slot()) {  // too many tables for the cache
+    for (const store::Key& key : keys_) touch(&keyspace_.table(database, key));
+  }
+  candidates_.resize(keys_.size());
+  in_pieces(keyspace_, worker_, keys_, [&](std::size_t begin, std::size_t end, bool announced) {
+    for (std::size_t k = begin; k < end; ++k) {
       keyspace_.prefetch_bucket(database, keys_[k], announced);
       if (writes) keyspace_.prefetch_expiry(database, keys_[k], announced);
     }
-  });
-  candidates_.resize(keys_.size());
-  in_pieces(keyspace_, worker_, keys_, [&](std::size_t k, std::size_t last, bool announced) {
-    for (; k < last; ++k) {
+    for (std::size_t k = begin; k < end; ++k) {
       const bool is_same = k > 0 && keys_[k].hash == keys_[k - 1].hash;
       candidates_[k] =
           is_same ? candidates_[k - 1] : keyspace_.prefetch_entry(database, keys_[k], announced);
     }
-  });
-  in_pieces(keyspace_, worker_, keys_, [&](std::size_t k, std::size_t last, bool announced) {
-    for (; k < last; ++k)
+    for (std::size_t k = begin; k < end; ++k)
       if (candidates_[k].is_chained)
         candidates_[k] = keyspace_.prefetch_chained_entry(database, keys_[k], announced);
   });

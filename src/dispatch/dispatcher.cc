@@ -25,7 +25,7 @@ Dispatcher::Dispatcher(Shared& shared, Host& host, unsigned worker, std::uint64_
       worker_(worker),
       answers_busy_(answers_busy),
       batch_(shared.registry, shared.keyspace, worker),
-      holds_(shared, worker),
+      holds_(shared, batch_, worker),
       runner_(shared, host, worker, seed),
       message_delivery_(shared, host, runner_.context(), worker),
       waiting_(shared, host, runner_, message_delivery_, worker),
@@ -127,14 +127,15 @@ Hold Dispatcher::hold_for(const Session& session, const Request& request) {
   if (Scripts::is_call(*request.found.spec) &&
       scripts_->needs_all_keys(request.found, batch_.words(request)))
     return be_alone();
-  store::LockSet locks = request.locks;
-  if (const ClientState* state = find_state(session)) {
-    if (has(flags, Flag::forgets_watches)) locks |= state->watches.locks();
-    if (has(flags, Flag::runs_queue)) {
-      const Transactions::Plan& plan = transactions_.plan(state->transaction);
-      if (plan.alone) return be_alone();
-      locks |= plan.locks;
-    }
+  const ClientState* state = find_state(session);
+  if (state == nullptr || !has(flags, Flag::forgets_watches | Flag::runs_queue))
+    return holds_.lock(request);
+  store::LockSet locks = batch_.locks(request);
+  if (has(flags, Flag::forgets_watches)) locks |= state->watches.locks();
+  if (has(flags, Flag::runs_queue)) {
+    const Transactions::Plan& plan = transactions_.plan(state->transaction);
+    if (plan.alone) return be_alone();
+    locks |= plan.locks;
   }
   return holds_.lock(locks);
 }
@@ -159,11 +160,11 @@ Dispatcher::Verdict Dispatcher::run_one(Session& session, const Request& request
     group_.end(session);
     return run_with_care(session, request, input, output);
   }
-  Hold hold{.kind = Hold::Kind::group};
+  Hold hold = Hold::group;
   if (!shared_.keyspace.is_threaded() ||
-      !group_.join(session, request, &request != &batch_.requests().back()))
+      !group_.join(session, request, batch_.keys(request), &request != &batch_.requests().back()))
     hold = has(request.found.spec->flags, Flag::shares_keys) ? read(session, request)
-                                                             : holds_.lock(request.locks);
+                                                             : holds_.lock(request);
   (void)perform_hot(session, request, hold, input, output);
   return Verdict::runs;
 }
@@ -171,11 +172,11 @@ Dispatcher::Verdict Dispatcher::run_one(Session& session, const Request& request
 Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& request, Bytes input,
                                               resp::Output& output) {
   Result<Verdict> verdict = judge(session, request);
-  Hold hold;
+  Hold hold = Hold::nothing;
   if (verdict == Verdict::runs) {
     hold = hold_for(session, request);
     // On the way to being alone all may have changed; from here on nothing does.
-    if (hold.kind == Hold::Kind::alone) verdict = judge(session, request);
+    if (hold == Hold::alone) verdict = judge(session, request);
     if (verdict == Verdict::runs)
       if (Result<> is_here = judge_moving(session, request); !is_here)
         verdict = std::unexpected(std::move(is_here).error());
@@ -261,18 +262,18 @@ void Dispatcher::silence(Session& session, const CommandSpec* spec, resp::Output
 }
 
 // Runs a command under its hold, and gives that back.
-Result<> Dispatcher::perform_hot(Session& session, const Request& request, const Hold& hold,
-                                 Bytes input, resp::Output& output) {
+Result<> Dispatcher::perform_hot(Session& session, const Request& request, Hold hold, Bytes input,
+                                 resp::Output& output) {
   commands::Context& context = runner_.context();
   runner_.begin(session, *request.found.spec);
   session.shows_data |= may_show_data(request.found.spec->flags);
-  if (hold.kind == Hold::Kind::shared && context.expiry == ExpiryMode::remove) [[unlikely]]
+  if (hold == Hold::shared && context.expiry == ExpiryMode::remove) [[unlikely]]
     context.expiry = ExpiryMode::hide;
   const unsigned database = session.database;
   const Invocation command{
       .found = request.found, .words = batch_.words(request), .keys = batch_.keys(request)};
   Result<> result = runner_.invoke_hot(session, command, output);
-  const bool is_grouped = hold.kind == Hold::Kind::group;
+  const bool is_grouped = hold == Hold::group;
   if (context.effects.dirty() != 0 || context.effects.count() != 0) {
     const Bytes raw =
         input.empty() ? Bytes() : Bytes(input.data() + request.begin, request.end - request.begin);
@@ -280,17 +281,17 @@ Result<> Dispatcher::perform_hot(Session& session, const Request& request, const
       if (const std::int64_t end = runner_.log(database, command.words, raw); end != 0)
         session.last_write_offset = end;
   }
-  if ((hold.kind != Hold::Kind::locks && !is_grouped) || context.aftermath) [[unlikely]] {
+  if ((hold != Hold::locks && !is_grouped) || context.aftermath) [[unlikely]] {
     settle(session, request, is_grouped ? group_.close(session) : hold);
     return result;
   }
-  shared_.keyspace.unlock(hold.locks);  // none, if they are the group's
+  if (!is_grouped) holds_.unlock();
   runner_.count_hot(session, command);
   return result;
 }
 
-Result<> Dispatcher::perform(Session& session, const Request& request, const Hold& hold,
-                             Bytes input, resp::Output& output) {
+Result<> Dispatcher::perform(Session& session, const Request& request, Hold hold, Bytes input,
+                             resp::Output& output) {
   const CommandSpec& spec = *request.found.spec;
   if (!has(spec.flags, Flag::runs_queue)) show(session, spec, batch_.words(request));
   invalidations_.on_read(session, spec, batch_.keys(request));
@@ -330,17 +331,18 @@ void Dispatcher::end_monitoring() {
 }
 
 void Dispatcher::limit_tracking() {
-  for (unsigned partition = 0; partition < store::kPartitions && shared_.tracking.is_over_limit();
+  for (unsigned partition = 0;
+       partition < shared_.keyspace.partition_count() && shared_.tracking.is_over_limit();
        ++partition)
-    change(store::LockSet{1} << partition, [&] { invalidations_.limit(partition); });
+    change(store::LockSet(partition), [&] { invalidations_.limit(partition); });
 }
 
 // The end of a command with a special hold, with a client that must wait, or with effects for other
 // clients.
-void Dispatcher::settle(Session& session, const Request& request, const Hold& hold) {
-  CHECK(hold.kind != Hold::Kind::shared || context().effects.dirty() == 0);
+void Dispatcher::settle(Session& session, const Request& request, Hold hold) {
+  CHECK(hold != Hold::shared || context().effects.dirty() == 0);
   if (context().wait.has_value()) {
-    waiting_.begin(session, request.found, batch_.words(request), request.locks);
+    waiting_.begin(session, request.found, batch_.words(request), batch_.locks(request));
     session.last_command = request.found.spec->name;
     is_reply_deferred_ = true;
   } else {
@@ -350,7 +352,7 @@ void Dispatcher::settle(Session& session, const Request& request, const Hold& ho
 }
 
 // The end of what changed something, or may have: what follows from it is a part of it.
-void Dispatcher::let_go(const Hold& hold) {
+void Dispatcher::let_go(Hold hold) {
   if (in_block_ || transactions_.is_running()) return holds_.release(hold);
   waiting_.serve();
   invalidations_.send();

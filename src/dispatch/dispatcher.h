@@ -129,7 +129,7 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   // can see the changes. `fn` runs under the locks of these partitions, and logs its effects with
   // log_effects().
   template <class Fn>
-  void change(store::LockSet partitions, const Fn& fn) {
+  void change(const store::LockSet& partitions, const Fn& fn) {
     const Hold hold = holds_.lock(partitions);
     runner_.begin_change();
     fn();
@@ -215,12 +215,12 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   static void silence(commands::Session& session, const commands::CommandSpec* spec,
                       resp::Output::Mark mark, resp::Output& output);
   [[gnu::always_inline]] inline Result<> perform_hot(commands::Session& session,
-                                                     const Request& request, const Hold& hold,
-                                                     Bytes input, resp::Output& output);
-  Result<> perform(commands::Session& session, const Request& request, const Hold& hold,
-                   Bytes input, resp::Output& output);
-  void settle(commands::Session& session, const Request& request, const Hold& hold);
-  void let_go(const Hold& hold);
+                                                     const Request& request, Hold hold, Bytes input,
+                                                     resp::Output& output);
+  Result<> perform(commands::Session& session, const Request& request, Hold hold, Bytes input,
+                   resp::Output& output);
+  void settle(commands::Session& session, const Request& request, Hold hold);
+  void let_go(Hold hold);
 
   // ChangeObserver (key_events.cc)
   void on_fields(unsigned database, Bytes key, Bytes event, std::span<const Bytes> fields) override;

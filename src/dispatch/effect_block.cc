@@ -40,12 +40,12 @@ void EffectBlock::add(unsigned database, const commands::Effects& effects,
   if (verbatim) resp::append_command(body_, words);
 }
 
-log::Offset EffectBlock::append_to(log::Log& log, UnixMs now) {
+log::Offset EffectBlock::append_to(log::Log& log, UnixMs now, unsigned worker) {
   CHECK(count_ > 0 && !body_.empty());
   const log::EntryInfo info{.database = static_cast<std::uint16_t>(first_database_), .time = now};
   const log::Offset end =
-      count_ > 1 ? log.append_block(info, body_, static_cast<std::uint16_t>(last_database_))
-                 : log.append(info, body_);
+      count_ > 1 ? log.append_block(info, body_, static_cast<std::uint16_t>(last_database_), worker)
+                 : log.append(info, body_, worker);
   body_.clear();
   if (body_.capacity() > kBodyBytesKept) free_spare_room(body_);
   count_ = 0;

@@ -22,7 +22,7 @@ class EffectBlock {
   void add(unsigned database, const commands::Effects& effects, std::span<const Bytes> words);
   // Puts all into the log and begins anew. Several effects are a block of MULTI and EXEC. Returns
   // the offset behind it.
-  log::Offset append_to(log::Log& log, UnixMs now);
+  log::Offset append_to(log::Log& log, UnixMs now, unsigned worker);
 
  private:
   std::string body_;

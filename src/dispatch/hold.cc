@@ -2,16 +2,30 @@
 
 namespace banyan::dispatch {
 
+Hold Holds::lock(const store::LockSet& set) {
+  if (!keyspace_.is_threaded()) return Hold::locks;
+  CHECK(held_.empty());
+  held_ |= set;
+  lock_held();
+  return Hold::locks;
+}
+
+void Holds::lock_partitions_of(const Request& request) {
+  CHECK(held_.empty());
+  batch_.add_locks(request, held_);
+  lock_held();
+}
+
 // Each round adds a partition, so there are few rounds. At the end, every client that waits in a
 // held partition needs only held partitions.
-store::LockSet Holds::lock_more(store::LockSet held) {
-  if (!keyspace_.is_threaded()) return held;
-  while (true) {
-    const store::LockSet all = serving_locks_.with_reach(held);
-    if (all == held) return held;
-    keyspace_.unlock(held);
-    keyspace_.lock(all);
-    held = all;
+void Holds::lock_held() {
+  keyspace_.lock(held_);
+  while (serving_locks_.any()) {
+    const store::LockSet all = serving_locks_.with_reach(held_);
+    if (all.size() == held_.size()) return;
+    keyspace_.unlock(held_);
+    held_ = all;
+    keyspace_.lock(held_);
   }
 }
 
@@ -19,23 +33,24 @@ Hold Holds::read(const Request& request, bool may_share) {
   // A union or an intersection, even of two, lasts longer than locks cost.
   const bool is_long =
       request.key_count > 1 && !has(request.found.spec->flags, commands::Flag::fast);
-  const auto partitions = static_cast<std::size_t>(std::popcount(request.locks));
-  if (may_share && (is_long || partitions > kFewPartitions) &&
-      keyspace_.begin_shared(worker_, request.locks))
-    return {.kind = Hold::Kind::shared, .locks = request.locks};
-  return lock(request.locks);
+  const bool may_be_many = request.key_count > kFewPartitions || request.reads_any_key;
+  if (!may_share || !keyspace_.is_threaded() || (!is_long && !may_be_many)) return lock(request);
+  const store::LockSet set = batch_.locks(request);
+  if ((is_long || set.size() > kFewPartitions) && keyspace_.begin_shared(worker_, set))
+    return Hold::shared;
+  return lock(set);
 }
 
-void Holds::release(const Hold& hold) {
-  switch (hold.kind) {
-    case Hold::Kind::nothing:
-    case Hold::Kind::group:  // which releases its locks itself
+void Holds::release(Hold hold) {
+  switch (hold) {
+    case Hold::nothing:
+    case Hold::group:  // which releases its locks itself
       return;
-    case Hold::Kind::locks:
-      return keyspace_.unlock(hold.locks);
-    case Hold::Kind::alone:
+    case Hold::locks:
+      return unlock();
+    case Hold::alone:
       return gate_.leave_alone(worker_);
-    case Hold::Kind::shared:
+    case Hold::shared:
       return keyspace_.end_shared(worker_);
   }
 }

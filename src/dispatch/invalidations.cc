@@ -14,7 +14,7 @@ void Invalidations::on_read(const commands::Session& session, const commands::Co
     shared_.tracking.add(key,
                          {session.id, static_cast<std::uint16_t>(message_delivery_.home_worker())});
     if (shared_.tracking.is_over_limit()) [[unlikely]]
-      limit(key.table % store::kPartitions, key.text);
+      limit(shared_.tracking.partition_of(key), key.text);
   }
 }
 
@@ -35,7 +35,8 @@ void Invalidations::on_change(unsigned database, const store::Key& key, std::uin
 }
 
 void Invalidations::on_replace() {
-  for (unsigned part = 0; part < store::kPartitions && shared_.tracking.keys() != 0; ++part)
+  for (unsigned part = 0; part < shared_.keyspace.partition_count() && shared_.tracking.keys() != 0;
+       ++part)
     while (shared_.tracking.forget_one(part)) {
     }
   if (shared_.pubsub.count(Topic::cached_keys) != 0) has_replaced_ = context_.aftermath = true;

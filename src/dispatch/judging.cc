@@ -91,8 +91,9 @@ Result<> Dispatcher::judge_urgent(const Session& session, const Request& request
   const ClientState* state = find_state(session);
   const bool is_in_transaction = state != nullptr && state->transaction.open;
   const bool is_possible =
-      request.locks == 0 && !has(flags, Flag::exclusive | Flag::main_worker) &&
-      (!has(flags, Flag::forgets_watches) || state == nullptr || state->watches.locks() == 0) &&
+      request.key_count == 0 && !request.reads_any_key &&
+      !has(flags, Flag::exclusive | Flag::main_worker) &&
+      (!has(flags, Flag::forgets_watches) || state == nullptr || state->watches.keys.empty()) &&
       (!is_in_transaction || has(flags, Flag::not_queued));
   if (has(flags, Flag::allow_busy) && is_possible) return {};
   return busy_with_script(shared_);

@@ -8,9 +8,9 @@
 //              concerned. Those about whole databases, and the counts: under the exclusive gate.
 #pragma once
 
-#include <array>
 #include <mutex>
 #include <unordered_map>
+#include <vector>
 
 #include "base/yield_point.h"
 #include "data/store/interest.h"
@@ -46,7 +46,8 @@ struct KeyWaiters {
 
 class KeyInterest {
  public:
-  explicit KeyInterest(store::Keyspace& keyspace) : keyspace_(keyspace) {}
+  explicit KeyInterest(store::Keyspace& keyspace)
+      : keyspace_(keyspace), parts_(keyspace.partition_count()) {}
   KeyInterest(const KeyInterest&) = delete;
   KeyInterest& operator=(const KeyInterest&) = delete;
 
@@ -104,8 +105,8 @@ class KeyInterest {
     std::size_t awaited_when_gone = 0;  // keys
   };
 
-  Part& part(const store::Key& key) { return parts_[key.table % store::kPartitions]; }
-  const Part& part(const store::Key& key) const { return parts_[key.table % store::kPartitions]; }
+  Part& part(const store::Key& key) { return parts_[key.table & (parts_.size() - 1)]; }
+  const Part& part(const store::Key& key) const { return parts_[key.table & (parts_.size() - 1)]; }
   // That of the key; made, when there is none.
   template <class Of>
   auto& entry_of(ByKey<Of>& all, unsigned database, const store::Key& key) {
@@ -131,7 +132,7 @@ class KeyInterest {
   store::Interest count_;
   ServingLocks serving_locks_;
   std::atomic<std::uint64_t> tickets_ = 0;
-  std::array<Part, store::kPartitions> parts_;
+  std::vector<Part> parts_;          // by partition
   Yielding<std::mutex> lists_lock_;  // over which lists there are
   WatchList* lists_ = nullptr;
 };

@@ -191,7 +191,10 @@ commands::Family waiting_commands_for_test();
 class TestNode {
  public:
   explicit TestNode(unsigned workers = 1, bool has_slots = false)
-      : gate(workers), keyspace(options(workers, has_slots)), pubsub(workers) {
+      : gate(workers),
+        keyspace(options(workers, has_slots)),
+        log(1 << 20, workers),
+        pubsub(workers) {
     log.activate(log::Offset(0));
     for (unsigned number = 0; number < workers; ++number) {
       workers_.push_back(std::make_unique<TestWorker>(shared, number));
@@ -215,7 +218,7 @@ class TestNode {
   store::Gate gate;
   store::Keyspace keyspace;
   commands::Registry registry{families()};
-  log::Log log{1 << 20};
+  log::Log log;
   Policy policy;
   KeyInterest interest{keyspace};
   PubSub pubsub;

@@ -72,8 +72,9 @@ struct Policy {
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
   PauseKind pause = PauseKind::none;  // the strictest in force
   Instant paused_since{};
-  bool hands_over = false;  // the pause is that of FAILOVER
-  bool imports = false;     // import-mode
+  bool hands_over = false;     // the pause is that of FAILOVER
+  bool awaits_memory = false;  // writes are paused until data in transit take less memory
+  bool imports = false;        // import-mode
   Disk disk = Disk::works;
   Standing standing = Standing::leads;
   bool is_monitored = false;           // a client is running MONITOR

@@ -101,10 +101,10 @@ std::int64_t Runner::append(unsigned database, std::span<const Bytes> words, Byt
       !shared_.registry.has_renames()) {
     const log::EntryInfo info{.database = static_cast<std::uint16_t>(database),
                               .time = context_.now};
-    if (!is_long) return stats_.last_write = shared_.log.append(info, raw).bytes();
+    if (!is_long) return stats_.last_write = shared_.log.append(info, raw, worker_).bytes();
     std::string headers;
     return stats_.last_write =
-               shared_.log.append(info, resp::command_pieces(words, headers)).bytes();
+               shared_.log.append(info, resp::command_pieces(words, headers), worker_).bytes();
   }
   block_.add(database, effects, words);
   return gathering_ ? 0 : end_block();
@@ -114,7 +114,7 @@ std::int64_t Runner::end_block() {
   gathering_ = false;
   if (block_.empty()) return 0;
   const bool has_write = block_.has_write();
-  const std::int64_t end = block_.append_to(shared_.log, context_.now).bytes();
+  const std::int64_t end = block_.append_to(shared_.log, context_.now, worker_).bytes();
   if (has_write) stats_.last_write = end;
   return end;
 }

@@ -30,6 +30,7 @@ class Runner {
         stats_(shared.registry.id_count()) {}
 
   commands::Context& context() { return context_; }
+  unsigned worker() const { return worker_; }
   WorkerStats& stats() { return stats_; }
   const WorkerStats& stats() const { return stats_; }
 

@@ -230,17 +230,15 @@ Result<> Scripts::run(Call& call) {
 
   Session& session = call.session;
   commands::Context& context = runner_.context();
-  store::LockSet locks = 0;
-  for (const store::Key& key : call.keys) locks |= store::Keyspace::lock_of(key);
   running_.emplace(
       Running{.session = session,
               .name = program->name,
               .traits = program->traits,
               .is_read_only = is_read_only(call.spec) || has(program->traits, Trait::no_writes),
               .is_alone = !shared_.keyspace.is_threaded() || shared_.gate.is_alone(worker_),
-              .locks = locks,
               .words = call.words,
               .began = context.now});
+  for (const store::Key& key : call.keys) running_->locks.add(store::partition_of(key.table));
   if (shared_.routes.is_on() && !call.keys.empty()) running_->slot = call.key().table;
   session.last_command = call.spec.name;  // shown for the client in the meantime
   const unsigned database = session.database;
@@ -328,7 +326,7 @@ Result<> Scripts::admit_keys(const CommandSpec& spec) {
   if (running_->is_alone) return {};
   bool is_held = !must_restart_ && !runs_alone(spec);
   for (const store::Key& key : keys_)
-    is_held = is_held && (store::Keyspace::lock_of(key) & ~running_->locks) == 0;
+    is_held = is_held && running_->locks.contains(store::partition_of(key.table));
   return is_held ? Result<>() : stop_for_all_keys();
 }
 

@@ -105,7 +105,7 @@ class Scripts final : private scripts::Host {
     scripts::Trait traits;
     bool is_read_only;
     bool is_alone;
-    store::LockSet locks;  // unused if it runs alone
+    store::LockSet locks = {};  // unused if it runs alone
     std::span<const Bytes> words;
     UnixMs began;
     bool has_written = false;

@@ -5,7 +5,7 @@
 namespace banyan::dispatch {
 namespace {
 
-constexpr store::LockSet kA = 1, kB = 2, kC = 4, kD = 8;
+const store::LockSet kA(0), kB(64), kC(65), kD(1023);
 
 TEST(ServingLocks, are_those_of_all_clients_that_wait_in_held_partitions) {
   ServingLocks locks;
@@ -28,6 +28,7 @@ TEST(ServingLocks, are_needed_until_the_last_waiting_client_is_gone) {
   EXPECT_EQ(locks.with_reach(kA), kA | kB);
   locks.remove(kA, kA | kB);
   EXPECT_EQ(locks.with_reach(kA), kA);
+  EXPECT_FALSE(locks.has_reach(0));
   EXPECT_FALSE(locks.any());
 }
 

@@ -130,7 +130,7 @@ struct Shared {
   Routes routes = {};
   OtherNodes* other_nodes = nullptr;  // in a cluster
   KeysInFlight keys_in_flight = {};
-  TrackingTable tracking{keyspace.secret()};
+  TrackingTable tracking{keyspace.secret(), keyspace.partition_count()};
   Receipts receipts = {};
   scripts::ScriptCache script_cache = {};
   scripts::FunctionLibraries functions = {};

@@ -48,7 +48,7 @@ TEST(SharedReads, are_what_these_commands_do) {
 TEST(SharedReads, go_beside_each_other) {
   TestNode node(2);
   node.worker(0).send(1, "MSET" + many_keys('k', "v"));
-  ASSERT_TRUE(node.keyspace.begin_shared(1, store::kAllPartitions));
+  ASSERT_TRUE(node.keyspace.begin_shared(1, node.keyspace.all_partitions()));
   auto reading = std::async(std::launch::async, [&] {
     return node.worker(0).send(1, "EXISTS" + many_keys()) +
            node.worker(0).send(1, "SORT_RO none BY w*") + node.worker(0).send(1, "SINTER a b");

@@ -216,8 +216,9 @@ class LocksAtAppends final : public YieldScheduler {
     if (Bytes(what) != "a mutex") return;
     std::string& locked = appends.emplace_back();
     for (const char& key : keys_) {
-      const store::LockSet lock = store::Keyspace::lock_of(keyspace_.key(Bytes(&key, 1)));
-      keyspace_.try_lock(lock) ? keyspace_.unlock(lock) : locked.push_back(key);
+      const unsigned partition = store::partition_of(keyspace_.key(Bytes(&key, 1)).table);
+      keyspace_.try_lock(partition) ? keyspace_.unlock(store::LockSet(partition))
+                                    : locked.push_back(key);
     }
   }
   std::vector<std::string> appends;

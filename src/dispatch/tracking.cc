@@ -1,14 +1,17 @@
 #include "dispatch/tracking.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <ranges>
 
 namespace banyan::dispatch {
 
 // Keys of one partition share the first bits of the keyspace's hash, so these tables need another.
-TrackingTable::TrackingTable(const HashSecret& secret)
-    : secret_{.a = hash_bytes("tracking a", secret), .b = hash_bytes("tracking b", secret)} {}
+TrackingTable::TrackingTable(const HashSecret& secret, unsigned partitions)
+    : secret_{.a = hash_bytes("tracking a", secret), .b = hash_bytes("tracking b", secret)},
+      partitions_(partitions),
+      parts_(partitions) {}
 
 void TrackingTable::prefetch(std::span<const store::Key> keys) const {
   std::array<std::pair<const Part*, std::uint64_t>, 64> probes;  // with the hash
@@ -21,7 +24,7 @@ void TrackingTable::prefetch(std::span<const store::Key> keys) const {
 }
 
 void TrackingTable::add(const store::Key& key, Reader reader) {
-  std::unique_ptr<Part>& part = parts_[key.table % store::kPartitions];
+  std::unique_ptr<Part>& part = parts_[partition_of(key)];
   if (part == nullptr) part = std::make_unique<Part>(Part::Kind::hash, secret_);
   const Bytes added(reinterpret_cast<const char*>(&reader), sizeof reader);
   const std::uint64_t hash = part->hash_of(key.text);
@@ -84,7 +87,7 @@ void TrackingTable::leave(std::uint64_t client) {
 }
 
 std::optional<unsigned> TrackingTable::next_to_sweep() {
-  if (swept_partition_ == store::kPartitions) {
+  if (swept_partition_ == partitions_) {
     if (!has_any_left_.exchange(false) || keys() == 0) return std::nullopt;
     swept_partition_ = 0;
   }
@@ -92,7 +95,7 @@ std::optional<unsigned> TrackingTable::next_to_sweep() {
 }
 
 void TrackingTable::sweep() {
-  CHECK(swept_partition_ < store::kPartitions);
+  CHECK(swept_partition_ < partitions_);
   if (Part* const part = parts_[swept_partition_].get()) {
     std::vector<std::pair<std::string, std::string>> changed;  // keys and their remaining readers
     const std::lock_guard lock(clients_mutex_);

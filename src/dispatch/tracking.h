@@ -8,7 +8,6 @@
 //              leave(): any thread. The sweep: the main worker.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -57,8 +56,10 @@ using Readers = std::vector<Reader>;  // in the order of their ids
 
 class TrackingTable {
  public:
-  // `secret`: of the keyspace.
-  explicit TrackingTable(const HashSecret& secret);
+  // The arguments are those of the keyspace.
+  explicit TrackingTable(const HashSecret& secret, unsigned partitions = store::kPartitionsMin);
+
+  unsigned partition_of(const store::Key& key) const { return key.table & (partitions_ - 1); }
 
   // Brings what add() will read into the cache. Only with a single worker: it takes no lock.
   void prefetch(std::span<const store::Key> keys) const;
@@ -93,19 +94,18 @@ class TrackingTable {
  private:
   using Part = encodings::PackedTable;  // from a key to the bytes of its Readers
 
-  Part* find_part(const store::Key& key) const {
-    return parts_[key.table % store::kPartitions].get();
-  }
+  Part* find_part(const store::Key& key) const { return parts_[partition_of(key)].get(); }
   Readers erase(Part& part, Part::Slot slot);
 
   HashSecret secret_;
-  std::array<std::unique_ptr<Part>, store::kPartitions> parts_;  // null until they are needed
+  unsigned partitions_;
+  std::vector<std::unique_ptr<Part>> parts_;  // null until they are needed
   std::atomic<std::uint64_t> keys_ = 0, readers_ = 0;
   std::atomic<std::uint64_t> keys_max_ = 1'000'000;
   std::mutex clients_mutex_;
   std::unordered_set<std::uint64_t> clients_;
   std::atomic<bool> has_any_left_ = false;  // since the last sweep began
-  unsigned swept_partition_ = store::kPartitions;
+  unsigned swept_partition_ = partitions_;
   std::uint64_t swept_cursor_ = 0;
 };
 

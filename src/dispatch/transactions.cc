@@ -42,10 +42,10 @@ const Transactions::Plan& Transactions::plan(const Transaction& transaction) {
     (void)commands::find_keys(spec, command.words.get(), positions);
     for (const commands::KeyPosition& position : positions) {
       plan_.keys.push_back(shared_.keyspace.key(command.words.get()[position.word]));
-      plan_.locks |= store::Keyspace::lock_of(plan_.keys.back());
+      plan_.locks.add(store::partition_of(plan_.keys.back().table));
     }
     if (spec.reads_any_key != nullptr && spec.reads_any_key(command.words.get()))
-      plan_.locks = store::kAllPartitions;
+      plan_.locks = shared_.keyspace.all_partitions();
     plan_.key_counts.push_back(positions.size());
   }
   return plan_;

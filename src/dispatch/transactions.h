@@ -29,7 +29,7 @@ class Transactions {
 
   // What EXEC must hold, and more that it needs to know when it runs.
   struct Plan {
-    store::LockSet locks = 0;
+    store::LockSet locks;
     bool alone = false;
     std::vector<store::Key> keys;
     std::vector<std::size_t> key_counts;  // by command

@@ -43,8 +43,8 @@ struct Waiter {
   }
 
   store::LockSet awaited_locks() const {
-    store::LockSet set = 0;
-    for (std::size_t i = 0; i < awaited_keys; ++i) set |= store::Keyspace::lock_of(keys[i]);
+    store::LockSet set;
+    for (std::size_t i = 0; i < awaited_keys; ++i) set.add(store::partition_of(keys[i].table));
     return set;
   }
 
@@ -55,7 +55,7 @@ struct Waiter {
   commands::Found found;
   OwnedWords words;
   std::vector<store::Key> keys;  // their texts are in `words`
-  store::LockSet locks = 0;      // of all `keys`
+  store::LockSet locks;          // of all `keys`
   std::size_t awaited_keys = 0;  // the first so many of `keys`
   values::Type type = values::Type::string;
   bool also_when_gone = false;

@@ -57,7 +57,7 @@ void WaitingClients::note_replaced(unsigned database, const store::TableSet* by)
 }
 
 void WaitingClients::begin(Session& session, const commands::Found& found,
-                           std::span<const Bytes> words, store::LockSet locks) {
+                           std::span<const Bytes> words, const store::LockSet& locks) {
   const commands::WaitRequest request = *std::exchange(runner_.context().wait, std::nullopt);
   const std::vector<Bytes> again(request.options.words.begin(), request.options.words.end());
   if (!again.empty()) words = again;
@@ -80,7 +80,7 @@ void WaitingClients::begin(Session& session, const commands::Found& found,
     waiter->receipt = state_of(session).receipt;
   }
   for (const store::Key& key : waiter->keys)
-    CHECK((store::Keyspace::lock_of(key) & ~waiter->locks) == 0);
+    CHECK(waiter->locks.contains(store::partition_of(key.table)));
   CHECK(state_of(session).waiter == nullptr);
   shared_.interest.add(waiter);
   waiter->deadline = request.deadline;

@@ -36,7 +36,7 @@ class WaitingClients {
 
   // The command just run asks for it. `locks` are those of its keys, and are held.
   void begin(commands::Session& session, const commands::Found& found, std::span<const Bytes> words,
-             store::LockSet locks);
+             const store::LockSet& locks);
   // Clients wait for this key, and it has changed.
   void note(KeyName name);
   // All databases' content is replaced.

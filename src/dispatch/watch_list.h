@@ -30,8 +30,8 @@ struct WatchList {
   WatchList* previous = nullptr;
 
   store::LockSet locks() const {
-    store::LockSet set = 0;
-    for (const auto& watched : keys) set |= store::Keyspace::lock_of(watched->key);
+    store::LockSet set;
+    for (const auto& watched : keys) set.add(store::partition_of(watched->key.table));
     return set;
   }
 };

@@ -2,17 +2,19 @@
 
 namespace banyan::dispatch {
 
-bool WriteGroup::join(commands::Session& session, const Request& request, bool is_followed) {
+bool WriteGroup::join(commands::Session& session, const Request& request,
+                      std::span<const store::Key> keys, bool is_followed) {
   using commands::Flag;
   const Flag flags = request.found.spec->flags;
   const bool fits = request.found.only_key != 0 && has(flags, Flag::write | Flag::readonly);
-  if (fits && is_open() && commands_ < kCommandsMax && holds_.try_add(locks_, request.locks)) {
+  if (fits && is_open() && commands_ < kCommandsMax &&
+      holds_.try_add(store::partition_of(keys.front().table))) {
     ++commands_;
     return true;
   }
   end(session);
   if (!fits || !is_followed || !has(flags, Flag::write) || !shared_.log.active()) return false;
-  locks_ = holds_.lock(request.locks).locks;
+  (void)holds_.lock(request);
   commands_ = 1;
   return true;
 }
@@ -39,7 +41,7 @@ Hold WriteGroup::close(commands::Session& session) {
   CHECK(is_open());
   append(session);
   commands_ = 0;
-  return {.kind = Hold::Kind::locks, .locks = std::exchange(locks_, 0)};
+  return Hold::locks;
 }
 
 void WriteGroup::append(commands::Session& session) {
@@ -47,7 +49,7 @@ void WriteGroup::append(commands::Session& session) {
   const log::EntryInfo info{.database = static_cast<std::uint16_t>(session.database),
                             .time = runner_.context().now};
   runner_.stats().last_write = session.last_write_offset =
-      shared_.log.append(info, writes_).bytes();
+      shared_.log.append(info, writes_, runner_.worker()).bytes();
   writes_.clear();
 }
 

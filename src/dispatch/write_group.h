@@ -25,7 +25,8 @@ class WriteGroup {
 
   // Returns true if the request is part of a group, which then holds its lock. Otherwise no group
   // is open, and the caller takes the request's hold. `is_followed`: the batch has more requests.
-  bool join(commands::Session& session, const Request& request, bool is_followed);
+  bool join(commands::Session& session, const Request& request, std::span<const store::Key> keys,
+            bool is_followed);
   // Takes the effects of the command that has just run; `raw` is the command as it was received.
   // Returns false if the caller must log them, after the earlier writes that this call has logged.
   bool keep(commands::Session& session, Bytes raw);
@@ -38,7 +39,7 @@ class WriteGroup {
 
  private:
   // Longer groups save little more, and keep other workers waiting for their partitions.
-  static constexpr unsigned kCommandsMax = 8;
+  static constexpr unsigned kCommandsMax = 16;
   static constexpr std::size_t kCommandBytesMax = 2048;
 
   bool is_open() const { return commands_ != 0; }
@@ -48,7 +49,6 @@ class WriteGroup {
   Holds& holds_;
   Runner& runner_;
   unsigned commands_ = 0;
-  store::LockSet locks_ = 0;
   std::string writes_;  // that are not in the log yet
 };
 

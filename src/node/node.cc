@@ -19,7 +19,7 @@ Node::Node(Env& env, config::Loaded loaded, std::span<const commands::Family> fa
                  .workers = worker_count(),
                  .secret = {random_seed(env), random_seed(env)},
                  .by_slot = !config_.settings().replication.active.name.empty()}),
-      log_(config_.settings().replication.backlog_bytes),
+      log_(config_.settings().replication.backlog_bytes, worker_count()),
       interest_(keyspace_),
       pubsub_(worker_count()),
       users_(registry_),

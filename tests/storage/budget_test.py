@@ -54,6 +54,7 @@ def staying_within(budget: int, *nodes: Node) -> Iterator[None]:
 
 
 def assert_same(nodes: Nodes, primary: Node, replica: Node) -> None:
+    replica.wait_link_up(90)
     nodes.wait_in_step(primary, replica, within_s=90)
     assert replica.call("DEBUG", "DIGEST") == primary.call("DEBUG", "DIGEST")
 
@@ -161,7 +162,7 @@ def test_the_load_from_disk_outlasts_the_primary(nodes: Nodes):
 
 def test_a_replica_that_ends_during_that_load_still_has_its_files(nodes: Nodes):
     for end, settings in ((Node.kill, {"appendonly": "yes"}), (Node.stop, {"save": "3600 1"})):
-        primary, replica, _ = strangers(nodes, **settings)
+        primary, replica, _ = strangers(nodes, auto_aof_rewrite_percentage=0, **settings)
         digest = replica.call("DEBUG", "DIGEST")
         replica.call("SAVE")
         begin_reload(primary, replica)
@@ -224,7 +225,8 @@ def test_a_slot_move_stops_before_it_overfills_its_target(nodes: Nodes):
     write(source, tag="{b}")
     keys = source.call("DBSIZE")
     for setting in ("maxmemory", "memory-budget"):
-        target.call("CONFIG", "SET", "maxmemory", 0, setting, 50 * MEGABYTE)
+        target.call("CONFIG", "SET", "maxmemory", 0)
+        target.call("CONFIG", "SET", setting, 50 * MEGABYTE)
         move_slot(source, target)
         wait_until(lambda: last_move(source)[b"state"] == b"failed", "the move has ended", 60)
         assert f"no room for the slots within its {setting}" in last_move(source)[b"message"].decode()

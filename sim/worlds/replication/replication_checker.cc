@@ -153,9 +153,15 @@ void ReplicationChecker::look_at(NodeId node, server::Server& server) {
     compare(id_of(history.previous_id), now.offset, digest, node);
 }
 
+// A worker that has given way in the middle of a step may have made a change and not yet logged it.
+server::Server* ReplicationChecker::find_at_rest(NodeId node) {
+  server::Server* const server = tree_.find(node);
+  return server == nullptr || tree_.world().env(node).is_in_step() ? nullptr : server;
+}
+
 void ReplicationChecker::look() {
   for (const NodeId node : tree_.world().nodes())
-    if (server::Server* const server = tree_.find(node)) look_at(node, *server);
+    if (server::Server* const server = find_at_rest(node)) look_at(node, *server);
 }
 
 void ReplicationChecker::compare_logs() {
@@ -165,8 +171,8 @@ void ReplicationChecker::compare_logs() {
 }
 
 void ReplicationChecker::compare_logs(NodeId a, NodeId b) {
-  server::Server* const first = tree_.find(a);
-  server::Server* const second = tree_.find(b);
+  server::Server* const first = find_at_rest(a);
+  server::Server* const second = find_at_rest(b);
   if (!first || !second || !first->log().active() || !second->log().active()) return;
   if (first->log_history().now().id != second->log_history().now().id) return;
   const log::Window x = first->log().window(), y = second->log().window();
@@ -189,7 +195,7 @@ bool ReplicationChecker::is_in_step() {
   server::Server* const primary = tree_.find(tree_.primary());
   if (!primary) return false;
   for (const NodeId node : tree_.world().nodes()) {
-    server::Server* const server = tree_.find(node);
+    server::Server* const server = find_at_rest(node);
     if (!server || !tree_.is_in_place(node)) return false;
     if (node == tree_.primary()) continue;
     if (!server->replication().is_link_up() || !server->log().active()) return false;

@@ -51,6 +51,7 @@ class ReplicationChecker {
     std::uint64_t digest;
     std::string seen;  // where and when
   };
+  server::Server* find_at_rest(NodeId node);
   void look_at(NodeId node, server::Server& server);
   void compare(const std::string& history, std::int64_t offset, std::uint64_t digest, NodeId node);
   void compare_logs(NodeId a, NodeId b);

@@ -16,15 +16,15 @@
 
 namespace banyan::sim {
 
-// Microseconds a key, as the settings have it; 0 is no delay.
-struct KeyDelays {
-  std::int64_t save = 0, load = 0;
+struct Handicaps {
+  std::int64_t save = 0, load = 0;  // microseconds a key, as the settings have it; 0 is no delay
+  bool lacks_room = false;          // for two copies, so it frees its data before it loads others
 };
 
 class ReplicationTree {
  public:
-  // One node for each of `delays`.
-  ReplicationTree(World& world, Rng& rng, const std::vector<KeyDelays>& delays);
+  // One node for each of `handicaps`.
+  ReplicationTree(World& world, Rng& rng, const std::vector<Handicaps>& handicaps);
 
   // Restarts nodes that ended and tells those that do not follow the plan.
   void tick();
@@ -63,7 +63,7 @@ class ReplicationTree {
   Instant handed_over_at_{};
   std::map<NodeId, NodeId> follows_;  // none: it is the primary
   std::map<NodeId, unsigned> starts_;
-  std::map<NodeId, KeyDelays> delays_;
+  std::map<NodeId, Handicaps> handicaps_;
   std::string failure_;
 };
 

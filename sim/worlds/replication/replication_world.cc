@@ -27,10 +27,11 @@ struct Slowness {
     Rng rng(~seed);
     if (!rng.chance(kSlowShare)) return;
     fresh_share = 0.1 + 0.5 * rng.unit();
-    for (KeyDelays& node : delays) {
+    for (Handicaps& node : handicaps) {
       if (rng.chance(0.8)) node.save = draw_delay(rng);
       if (rng.chance(0.3)) node.load = draw_delay(rng);
     }
+    for (Handicaps& node : handicaps) node.lacks_room = rng.chance(0.5);
   }
 
   static std::int64_t draw_delay(Rng& rng) {
@@ -38,7 +39,7 @@ struct Slowness {
     return 1 + draw_exponential(rng, 100us).count();
   }
 
-  std::vector<KeyDelays> delays = std::vector<KeyDelays>(kNodes);
+  std::vector<Handicaps> handicaps = std::vector<Handicaps>(kNodes);
   double fresh_share = 0;
 };
 
@@ -48,7 +49,7 @@ class Scenario {
       : rng_(seed),
         world_(rng_.next(), {.faults = draw_server_faults(rng_), .trace = trace}),
         slowness_(seed),
-        tree_(world_, rng_, slowness_.delays),
+        tree_(world_, rng_, slowness_.handicaps),
         checker_(tree_) {
     for (unsigned i = 1; i <= 3; ++i)
       writers_.push_back(std::make_unique<ReplicationWriter>(

@@ -56,5 +56,6 @@ struct Play {
 std::span<const Play> plays_about_data();      // workers_data.cc
 std::span<const Play> plays_about_roles();     // workers_roles.cc
 std::span<const Play> plays_about_messages();  // workers_messages.cc
+std::span<const Play> plays_about_writes();    // workers_writes.cc
 
 }  // namespace banyan::sim

@@ -21,13 +21,15 @@ Faults draw_turns(Rng& rng) {
 
 const Play& draw_play(Rng& rng) {
   std::vector<const Play*> all;
-  for (const auto plays : {plays_about_data(), plays_about_messages(), plays_about_roles()})
+  for (const auto plays :
+       {plays_about_data(), plays_about_messages(), plays_about_roles(), plays_about_writes()})
     for (const Play& play : plays) all.push_back(&play);
   return *all[rng.below(all.size())];
 }
 
 NodeId add_server(World& world, const std::string& name, const std::string& text) {
   return world.add_node(name, [text](Env& env) {
+    static_cast<SimEnv&>(env).set_cpu_count(4);
     return ServerNode::start(env, {}, "databases 2\nsave ''\nrepl-diskless-sync-delay 0\n" + text);
   });
 }
@@ -55,10 +57,10 @@ Result<WorkersReport> run_workers_world(std::uint64_t seed, bool trace) {
   World world(rng.next(), {.faults = draw_turns(rng), .trace = trace});
   const NodeId node = add_server(world, "node", fmt::format("threads {}\n", rng.between(2, 4)));
   const NodeId replica =
-      play.has_replica
-          ? add_server(world, "replica",
-                       fmt::format("replicaof {} {}\n", ip_of(node), ServerNode::kPort))
-          : world.add_bystander("no replica");
+      play.has_replica ? add_server(world, "replica",
+                                    fmt::format("threads {}\nreplicaof {} {}\n", rng.between(2, 3),
+                                                ip_of(node), ServerNode::kPort))
+                       : world.add_bystander("no replica");
   world.run_for(1ms);
 
   Stage stage(world);

@@ -9,7 +9,8 @@
 //              fitted, so that the block of an offset is found by division.
 //              drop_front() of a pinned block never happens: can_drop_front().
 // Threads      Guarded by the log's lock. Without it, a reader may follow `next` and read `data` of
-//              the blocks that it pins, up to the offset that the log has published (see reader.h).
+//              the blocks that it pins, up to the offset that the log has published (see reader.h),
+//              and an append may fill the bytes that it has reserved (copies.h).
 // Memory       Blocks that are not needed any more go to a small pool. The caller frees those that
 //              do not fit there after it has unlocked, because freeing may cost a system call.
 //              They count as spare until they are freed. Otherwise another worker would take them

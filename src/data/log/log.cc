@@ -17,7 +17,9 @@ Entry entry_of(const Block& block, const Marks::Mark& mark) {
 }
 }  // namespace
 
-Log::Log(std::int64_t backlog_size_bytes) { set_backlog_size(backlog_size_bytes); }
+Log::Log(std::int64_t backlog_size_bytes, unsigned workers) : copies_(workers) {
+  set_backlog_size(backlog_size_bytes);
+}
 
 Log::~Log() { CHECK(readers_ == 0); }
 
@@ -32,8 +34,7 @@ void Log::deactivate() {
   Locked lock(*this);
   if (!active()) return;
   active_.store(false, std::memory_order_relaxed);
-  generation_.fetch_add(1, std::memory_order_release);
-  chain_.clear();
+  drop_blocks();
   written_ = next();
 }
 
@@ -44,8 +45,7 @@ void Log::reset(Offset next) {
 }
 
 void Log::restart_at(Offset next) {
-  generation_.fetch_add(1, std::memory_order_release);
-  chain_.clear();
+  drop_blocks();
   chain_.start(next);
   written_ = next;
   selected_database_ = -1;
@@ -54,48 +54,62 @@ void Log::restart_at(Offset next) {
   trim_from_ = next + static_cast<std::int64_t>(kBlockBytes);
 }
 
-// One entry: what `fill` writes.
-template <class Write>
-Offset Log::append_with(const EntryInfo& info, const Write& fill) {
-  bool call_hook = false;
-  Offset end;
+void Log::drop_blocks() {
+  copies_.wait_for_all_before(written_);
+  generation_.fetch_add(1, std::memory_order_release);
+  chain_.clear();
+}
+
+// The lock usually covers only the cache line of the lock itself, and lines that seldom change.
+Offset Log::append_entry(const EntryInfo& info, Text text, unsigned worker) {
+  std::size_t bytes = 0;
+  for (const Bytes piece : text.pieces) bytes += piece.size();
+  Offset start, end;
+  Room room{};
+  bool must_trim = false, call_hook = false;
   {
     Locked lock(*this);
     if (!active()) return next();
-    const Offset start = written_;
+    start = written_;
     CHECK(start == next());
     if (!stamp_.empty() && info.database != kNoDatabase) [[unlikely]]
       stamp(info.time);
-    fill();
-    if (written_ == start) return start;
-    mark(start, info);
-    publish(written_);
+    if (info.database != selected_database_ && info.database != kNoDatabase) [[unlikely]] {
+      write(std::exchange(text.head, {}));
+      write_select(info.database);
+    }
+    if (text.last_database != kNoDatabase) selected_database_ = text.last_database;
+    room = reserve(text.head.size() + bytes);
     end = written_;
+    if (end == start) return start;
+    mark(start, info);
+    copies_.begin(worker, start);
+    published_.store(end.bytes(), std::memory_order_release);
+    must_trim = end >= trim_from_;
     call_hook = take_hook();
+  }
+  yield_point();
+  room.fill(text.head);
+  for (const Bytes piece : text.pieces) room.fill(piece);
+  copies_.end(worker);
+  if (must_trim) [[unlikely]] {
+    Locked lock(*this);
+    trim_after(end - start);
   }
   if (call_hook) on_append_();
   return end;
 }
 
-Offset Log::append(const EntryInfo& info, std::span<const Bytes> pieces) {
-  return append_with(info, [&] {
-    select(info.database);
-    for (const Bytes piece : pieces) write(piece);
-  });
+Offset Log::append(const EntryInfo& info, std::span<const Bytes> pieces, unsigned worker) {
+  return append_entry(info, {.pieces = pieces, .last_database = info.database}, worker);
 }
 
-Offset Log::append_block(const EntryInfo& info, Bytes body, std::uint16_t last_database) {
-  return append_with(info, [&] {
-    write("*1\r\n$5\r\nMULTI\r\n");
-    select(info.database);
-    write(body);
-    write("*1\r\n$4\r\nEXEC\r\n");
-    selected_database_ = last_database;
-  });
-}
-
-void Log::select(std::uint16_t database) {
-  if (database != selected_database_ && database != kNoDatabase) write_select(database);
+Offset Log::append_block(const EntryInfo& info, Bytes body, std::uint16_t last_database,
+                         unsigned worker) {
+  const Bytes pieces[] = {body, "*1\r\n$4\r\nEXEC\r\n"};
+  return append_entry(
+      info, {.head = "*1\r\n$5\r\nMULTI\r\n", .pieces = pieces, .last_database = last_database},
+      worker);
 }
 
 void Log::stamp_with(std::string text) {
@@ -134,7 +148,8 @@ void Log::finish(const EntryInfo& info, Offset end) {
     const Offset start = next();
     CHECK(start < end && end <= written_);
     mark(start, info);
-    publish(end);
+    published_.store(end.bytes(), std::memory_order_release);
+    if (end >= trim_from_) trim_after(end - start);
     call_hook = take_hook();
   }
   if (call_hook) on_append_();
@@ -213,22 +228,33 @@ Window Log::window_locked() const {
   return {chain_.front()->base, next(), true};
 }
 
-void Log::write(Bytes bytes) {
-  Block* last = chain_.back();
-  const auto used = static_cast<std::size_t>(written_ - last->base);
-  if (bytes.size() > kBlockBytes - used) [[unlikely]]
-    return write_over_blocks(bytes);
-  std::memcpy(last->data + used, bytes.data(), bytes.size());
-  written_ += static_cast<std::int64_t>(bytes.size());
+Log::Room Log::reserve(std::size_t bytes) {
+  Block* const last = chain_.back();
+  const Room room{last, static_cast<std::size_t>(written_ - last->base)};
+  written_ += static_cast<std::int64_t>(bytes);
+  while (chain_.back()->end() < written_) [[unlikely]]
+    chain_.grow();
+  return room;
 }
 
-void Log::write_over_blocks(Bytes bytes) {
+void Log::write(Bytes bytes) { reserve(bytes.size()).fill(bytes); }
+
+void Log::Room::fill(Bytes bytes) {
+  if (bytes.empty()) return;
+  if (bytes.size() > kBlockBytes - used) [[unlikely]]
+    return fill_blocks(bytes);
+  std::memcpy(block->data + used, bytes.data(), bytes.size());
+  used += bytes.size();
+}
+
+// A link is followed only to a block of the same reservation, so no other thread is setting it.
+void Log::Room::fill_blocks(Bytes bytes) {
   while (!bytes.empty()) {
-    if (written_ == chain_.back()->end()) chain_.grow();
-    const std::size_t room = static_cast<std::size_t>(chain_.back()->end() - written_);
-    const Bytes part = bytes.substr(0, room);
-    write(part);
-    bytes.remove_prefix(part.size());
+    if (used == kBlockBytes) *this = {block->next, 0};
+    const std::size_t part = std::min(bytes.size(), kBlockBytes - used);
+    std::memcpy(block->data + used, bytes.data(), part);
+    used += part;
+    bytes.remove_prefix(part);
   }
 }
 
@@ -245,7 +271,7 @@ void Log::write_select(std::uint16_t database) {
   selected_database_ = database;
 }
 
-// After its bytes were written, so that the block of its first byte exists.
+// After its bytes were reserved, so that the block of its first byte exists.
 void Log::mark(Offset start, const EntryInfo& info) {
   Block* block = chain_.back();
   if (start < block->base) [[unlikely]]
@@ -253,11 +279,8 @@ void Log::mark(Offset start, const EntryInfo& info) {
   chain_.mark(block, static_cast<std::uint16_t>(start - block->base), info);
 }
 
-void Log::publish(Offset end) {
-  const std::int64_t added_bytes = end - next();
-  published_.store(end.bytes(), std::memory_order_release);
-  if (end < trim_from_) return;
-  // What one append added, one append can trim: a series of large ones does not outrun it.
+// What one append added, one append can trim: a series of large ones does not outrun it.
+void Log::trim_after(std::int64_t added_bytes) {
   trim_locked(kTrimBlocksPerCall + static_cast<std::size_t>(added_bytes) / kBlockBytes);
 }
 
@@ -272,6 +295,7 @@ bool Log::trim_locked(std::size_t blocks) {
       trim_from_ = due;
       return false;
     }
+    if (copies_.any_before(chain_.front()->end())) return false;
     if (blocks == 0) return true;
     chain_.drop_front();
   }

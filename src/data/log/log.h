@@ -15,9 +15,10 @@
 // Inactive     Until the log is needed, writes cost only the test of active(), and offsets do not
 //              move (Redis: no backlog before the first replica).
 // Threads      All calls from any thread, but for the constructor, the destructor and
-//              set_on_append(). Appends of several threads are ordered by a short lock; an append
-//              copies under it, so a value of n bytes holds up other appends while it is copied.
-//              Readers do not take it, except once a block.
+//              set_on_append(). An append takes its place under a short lock, and copies its bytes
+//              after it has unlocked (copies.h), so appends of several workers copy at once. `next`
+//              includes such entries, and a reader that reaches one waits for the end of its copy.
+//              Readers do not take the lock, except once a block.
 // Failure      None: an append is complete or does not happen. Running out of memory is handled by
 //              the allocator.
 #pragma once
@@ -30,6 +31,7 @@
 #include "base/env.h"
 #include "base/yield_point.h"
 #include "data/log/block.h"
+#include "data/log/copies.h"
 #include "data/log/marks.h"
 #include "data/log/offset.h"
 #include "data/log/spin_lock.h"
@@ -60,7 +62,7 @@ struct Figures {
 
 class Log {
  public:
-  explicit Log(std::int64_t backlog_size_bytes);
+  explicit Log(std::int64_t backlog_size_bytes, unsigned workers = 1);
   ~Log();  // requires: no reader is left
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
@@ -75,11 +77,15 @@ class Log {
   // the database differs from the last entry's, the matching SELECT goes before it, under the same
   // lock: threads that write to different databases cannot come between.
   // While inactive, appends nothing. Requires: no unfinished bytes.
-  Offset append(const EntryInfo& info, Bytes bytes) { return append(info, {&bytes, 1}); }
-  Offset append(const EntryInfo& info, std::span<const Bytes> pieces);  // one behind the other
+  // Only appends that give different numbers as `worker` copy at the same time.
+  Offset append(const EntryInfo& info, Bytes bytes, unsigned worker = 0) {
+    return append(info, {&bytes, 1}, worker);
+  }
+  Offset append(const EntryInfo& info, std::span<const Bytes> pieces, unsigned worker = 0);
   // The same for a block of commands, which must be taken together: MULTI, the SELECT if there must
   // be one, `body`, EXEC. `last_database` is the one that `body` selects last, if it selects any.
-  Offset append_block(const EntryInfo& info, Bytes body, std::uint16_t last_database);
+  Offset append_block(const EntryInfo& info, Bytes body, std::uint16_t last_database,
+                      unsigned worker = 0);
   // The next entry brings its SELECT: at the cut of a snapshot (its loader starts in database 0)
   // and at a promotion.
   void forget_database();
@@ -146,17 +152,31 @@ class Log {
     Log& log_;
   };
 
+  struct Text {
+    Bytes head = {};  // stands before the SELECT, if there must be one
+    std::span<const Bytes> pieces;
+    std::uint16_t last_database;
+  };
+  // Reserved bytes, which may go on in the blocks that follow.
+  struct Room {
+    Block* block;
+    std::size_t used;
+    [[gnu::always_inline]] inline void fill(Bytes bytes);
+    void fill_blocks(Bytes bytes);
+  };
+
+  [[gnu::always_inline]] inline Offset append_entry(const EntryInfo& info, Text text,
+                                                    unsigned worker);
+
   // All of these: under the lock.
   Window window_locked() const;
-  template <class Write>
-  Offset append_with(const EntryInfo& info, const Write& fill);
-  void select(std::uint16_t database);
   void stamp(UnixMs time);
+  [[gnu::always_inline]] inline Room reserve(std::size_t bytes);
   void write(Bytes bytes);
-  void write_over_blocks(Bytes bytes);
   void write_select(std::uint16_t database);
-  void mark(Offset start, const EntryInfo& info);
-  void publish(Offset end);
+  [[gnu::always_inline]] inline void mark(Offset start, const EntryInfo& info);
+  void trim_after(std::int64_t added_bytes);
+  void drop_blocks();
   [[nodiscard]] bool take_hook() { return std::exchange(armed_, false); }
   bool trim_locked(std::size_t blocks);  // at most so many
   void restart_at(Offset next);
@@ -176,6 +196,7 @@ class Log {
   UnixMs stamped_at_ = 0;
   std::size_t readers_ = 0;
   Task on_append_;
+  Copies copies_;
 
   // Every command reads this, so it must not share a cache line with what appends write.
   alignas(64) std::atomic<bool> active_ = false;

@@ -45,6 +45,7 @@ Offset Reader::readable_end() const {
 std::size_t Reader::read(std::span<Bytes> pieces, std::size_t max_bytes) {
   const auto lag = static_cast<std::uint64_t>(lag_bytes());
   const Offset end = position_ + static_cast<std::int64_t>(std::min<std::uint64_t>(lag, max_bytes));
+  if (end > position_) log_.copies_.wait_for_all_before(end);
   move_block(end);
 
   std::size_t count = 0;

@@ -83,7 +83,7 @@ void append_all(Log& log, int appender) {
   Rng rng(static_cast<std::uint64_t>(appender));
   for (int i = 0; i < kEntriesEach; ++i) {
     const std::size_t padding = rng.below(rng.chance(0.002) ? 2 * kBlockBytes : 100);
-    log.append({.time = i}, entry_text(appender, i, padding));
+    log.append({.time = i}, entry_text(appender, i, padding), static_cast<unsigned>(appender) % 2);
   }
 }
 
@@ -108,7 +108,7 @@ void read_all(Log& log, Reader& reader, Bell& bell, std::uint64_t seed) {
 }
 
 TEST(LogThreads, readers_see_every_entry_whole_and_in_order_while_others_append) {
-  Log log(10 * kBlockBytes);
+  Log log(10 * kBlockBytes, 2);
   Bell bell;
   log.set_on_append([&] { bell.ring(); });
   log.activate(Offset(99));

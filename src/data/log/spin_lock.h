@@ -3,7 +3,7 @@
 // A std::mutex puts a waiting thread to sleep, and its unlock() is an atomic exchange, which waits
 // until all earlier stores have reached the cache. Both take longer than such a section. This lock
 // is released by a plain store. Therefore it cannot wake a sleeper, and a thread that has spun in
-// vain, because the holder copies a large value or has lost its core, polls at short intervals.
+// vain, because the holder has lost its core, polls at short intervals.
 //
 // Threads   Any thread may use the lock. It is not recursive.
 #pragma once
@@ -16,32 +16,31 @@
 
 namespace banyan::log {
 
+// Each attempt takes a cache line from the thread that we wait for, so the pauses between attempts
+// grow.
+template <class Attempt>
+[[gnu::noinline]] void spin_until(const Attempt& succeeds) {
+  constexpr int kPausesMax = 64, kYieldsMax = 16;
+  for (int round = 0;; round += round < kYieldsMax ? 1 : 0) {
+    for (int pauses = 1; pauses <= kPausesMax; pauses *= 2) {
+      for (int i = 0; i < pauses; ++i) pause_in_spin();
+      if (succeeds()) return;
+    }
+    round < kYieldsMax ? std::this_thread::yield()
+                       : std::this_thread::sleep_for(std::chrono::microseconds(50));
+  }
+}
+
 class SpinLock {
  public:
   void lock() {
     if (!try_lock()) [[unlikely]]
-      lock_slowly();
+      spin_until([this] { return try_lock(); });
   }
   bool try_lock() { return !is_held_.exchange(true, std::memory_order_acquire); }
   void unlock() { is_held_.store(false, std::memory_order_release); }
 
  private:
-  [[gnu::noinline]] void lock_slowly() {
-    constexpr int kYieldsMax = 16;
-    for (int round = 0; !spin(); round += round < kYieldsMax ? 1 : 0)
-      round < kYieldsMax ? std::this_thread::yield()
-                         : std::this_thread::sleep_for(std::chrono::microseconds(50));
-  }
-  // Each attempt takes the cache line from the holder, so the pauses between attempts grow.
-  bool spin() {
-    constexpr int kPausesMax = 64;
-    for (int pauses = 1; pauses <= kPausesMax; pauses *= 2) {
-      for (int i = 0; i < pauses; ++i) pause_in_spin();
-      if (try_lock()) return true;
-    }
-    return false;
-  }
-
   std::atomic<bool> is_held_ = false;
 };
 

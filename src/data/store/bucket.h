@@ -41,7 +41,7 @@ struct alignas(64) Bucket {
   std::uint8_t version = 0;
 
   static std::uint8_t tag_of(std::uint64_t hash) {
-    const auto tag = static_cast<std::uint8_t>(hash >> 48);
+    const auto tag = static_cast<std::uint8_t>(hash >> 40);
     return tag == 0 ? 1 : tag;
   }
 

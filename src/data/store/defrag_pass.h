@@ -22,7 +22,7 @@ class DefragPass {
   DefragPass(Keyspace& keyspace, BlockMover& mover, KeyCounts& keys)
       : keyspace_(keyspace), mover_(mover), keys_(keys) {}
 
-  // Returns the lock that the next step needs, or 0 when the pass is through.
+  // Returns the lock that the next step needs, or none when the pass is through.
   LockSet next_lock();
   void step();
 

@@ -30,7 +30,7 @@ TEST_F(DefragPassTest, every_key_of_every_database_moves_once_and_is_found_again
   const auto value_of = [](unsigned i) { return std::string(i * 3, 'v'); };
   for (unsigned i = 0; i < 3000; ++i)
     insert(i % 2 * 15, Entry::make(std::to_string(i), StringValue::of(value_of(i))));
-  while (pass.next_lock() != 0) pass.step();
+  while (!pass.next_lock().empty()) pass.step();
   EXPECT_EQ(keys.hits, 3000U);
   for (unsigned i = 0; i < 3000; ++i) {
     const std::string name = std::to_string(i);
@@ -43,7 +43,7 @@ TEST_F(DefragPassTest, every_key_of_every_database_moves_once_and_is_found_again
 
 TEST_F(DefragPassTest, a_large_value_moves_in_small_steps) {
   insert_large_set();
-  while (pass.next_lock() != 0) {
+  while (!pass.next_lock().empty()) {
     const std::uint64_t before = mover.hits;
     pass.step();
     EXPECT_LT(mover.hits - before, 200U);
@@ -53,10 +53,10 @@ TEST_F(DefragPassTest, a_large_value_moves_in_small_steps) {
 
 TEST_F(DefragPassTest, the_database_may_be_flushed_in_the_middle_of_a_value) {
   insert_large_set();
-  while (mover.hits < 100 && pass.next_lock() != 0) pass.step();
+  while (mover.hits < 100 && !pass.next_lock().empty()) pass.step();
   keyspace.detach(0);
   const std::uint64_t before = mover.hits;
-  while (pass.next_lock() != 0) pass.step();
+  while (!pass.next_lock().empty()) pass.step();
   EXPECT_EQ(mover.hits, before);
 }
 

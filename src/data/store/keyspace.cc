@@ -14,15 +14,32 @@ std::uint32_t slot_of(Bytes key) {
   return crc16(key) & kSlotMask;
 }
 
+namespace {
+
+// A worker holds up to sixteen locks at a time (dispatch/write_group.h). Each table of a database
+// that is in use takes about 200 bytes, so a server with very many databases gets fewer.
+std::uint32_t hashed_tables(const KeyspaceOptions& options) {
+  constexpr unsigned kPerWorker = 256, kOfAllDatabases = 65536;
+  if (options.workers == 1) return kPartitionsMin;
+  return std::clamp(std::min(std::bit_ceil(options.workers * kPerWorker),
+                             std::bit_floor(kOfAllDatabases / options.databases)),
+                    kPartitionsMin, kPartitionsMax);
+}
+
+}  // namespace
+
 Keyspace::Keyspace(const KeyspaceOptions& options)
     : slots_(options.slots),
       by_slot_(options.slots || options.by_slot),
       threaded_(options.workers > 1),
-      table_count_(by_slot_ ? 16384 : 1U << kTableBits),
+      table_count_(by_slot_ ? 16384 : hashed_tables(options)),
+      table_shift_(64 - std::countr_zero(table_count_)),
       empty_tables_(options.databases > 1 ? std::make_unique<Table[]>(table_count_) : nullptr),
-      context_{.secret = options.secret, .empty_tables = empty_tables_.get()},
+      context_{.secret = options.secret,
+               .partitions = threaded_ ? std::min(table_count_, kPartitionsMax) : kPartitionsMin,
+               .empty_tables = empty_tables_.get()},
       guard_(context_),
-      locks_(std::make_unique<PartitionLock[]>(kPartitions)),
+      locks_(std::make_unique<PartitionLock[]>(partition_count())),
       reads_(options.workers) {
   databases_.reserve(options.databases);
   for (unsigned i = 0; i < options.databases; ++i) databases_.push_back(make_table_set());
@@ -30,7 +47,7 @@ Keyspace::Keyspace(const KeyspaceOptions& options)
 
 // The locks are held, and a partition is being read. Between the wait and the locks another reading
 // may have begun, but of each worker only one: those that had looked before we were counted.
-void Keyspace::lock_after_reads(LockSet set) {
+void Keyspace::lock_after_reads(const LockSet& set) {
   unlock(set);
   SharedReads::Waiting waiting(reads_);
   while (true) {
@@ -49,6 +66,7 @@ std::shared_ptr<TableSet> Keyspace::make_table_set_apart() const {
   struct Apart {
     Apart(std::uint32_t count, const TableContext& ours)
         : context{.secret = ours.secret,
+                  .partitions = ours.partitions,
                   .version = ours.version,
                   .empty_tables = ours.empty_tables},
           tables(count, context) {}
@@ -105,7 +123,7 @@ std::uint64_t Keyspace::scan(unsigned database, std::uint64_t cursor, std::uint6
     if (used == table_count_) return 0;
     if (used != number) position = 0;
     number = used;
-    const LockSet lock_set = LockSet{1} << (number % kPartitions);
+    const LockSet lock_set = lock_of_table(number);
     lock(lock_set);
     position = tables.table(number).scan(position, counting);
     unlock(lock_set);

@@ -1,7 +1,8 @@
 // Keyspace: databases × tables, the locks of their partitions, and snapshots of them.
 //
 // Vocabulary   A key's *table* is its slot in a cluster or an active site, else a share of its
-//              hash. Table t belongs to *partition* t % 64; a LockSet has one bit per partition.
+//              hash. A *partition* is the tables under one lock: table t belongs to partition
+//              t % partition_count(). More workers get more partitions, so that they seldom meet.
 // Threads      A table's contents: under the lock of its partition, or, to read them only, shared
 //              (SharedReads); inside the gate. The set of databases (flush, swap), snapshots: under
 //              the exclusive gate.
@@ -14,7 +15,9 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "base/touch.h"
 #include "data/store/lock.h"
+#include "data/store/lock_set.h"
 #include "data/store/shared_reads.h"
 #include "data/store/snapshot.h"
 #include "data/store/table_set.h"
@@ -49,6 +52,7 @@ class Keyspace {
   const HashSecret& secret() const { return context_.secret; }
   unsigned database_count() const { return static_cast<unsigned>(databases_.size()); }
   std::uint32_t table_count() const { return table_count_; }
+  unsigned partition_count() const { return context_.partitions; }
   bool has_slots() const { return slots_; }
   bool is_by_slot() const { return by_slot_; }
   bool is_threaded() const { return threaded_; }
@@ -61,8 +65,7 @@ class Keyspace {
   void fill_key(Key& key, Bytes text) const {
     key.text = text;
     key.hash = hash_bytes(text, context_.secret);
-    key.table =
-        by_slot_ ? slot_of(text) : static_cast<std::uint32_t>(key.hash >> (64 - kTableBits));
+    key.table = by_slot_ ? slot_of(text) : static_cast<std::uint32_t>(key.hash >> table_shift_);
   }
   Table& table(unsigned database, const Key& key) { return databases_[database]->table(key.table); }
   // To insert the key. (The table() of a database without keys is not its own.)
@@ -72,44 +75,49 @@ class Keyspace {
   TableSet& database(unsigned number) { return *databases_[number]; }
   const TableSet& database(unsigned number) const { return *databases_[number]; }
 
-  static LockSet lock_of(const Key& key) { return LockSet{1} << (key.table % kPartitions); }
-  // Not while this thread holds a lock or reads shared.
-  void lock(LockSet set) {
+  static LockSet lock_of_table(std::uint32_t table) { return LockSet(partition_of(table)); }
+  static LockSet lock_of(const Key& key) { return lock_of_table(key.table); }
+  LockSet all_partitions() const { return LockSet::first(partition_count()); }
+  // Not while this thread holds a lock or reads shared. A single worker takes no locks.
+  void lock(const LockSet& set) {
     if (!threaded_) return;
     take(set);
     if (reads_.concern(set)) [[unlikely]]
       lock_after_reads(set);
   }
   // Locks one more partition, unless that would mean waiting. Only with several workers.
-  bool try_lock(LockSet one) {
+  bool try_lock(unsigned partition) {
     yield_point();
-    if (!locks_[std::countr_zero(one)].try_lock()) return false;
-    if (!reads_.concern(one)) return true;
-    unlock(one);
+    if (!locks_[partition].try_lock()) return false;
+    if (!reads_.concern(partition)) return true;
+    locks_[partition].unlock();
     return false;
   }
-  void unlock(LockSet set) {
-    if (!threaded_) return;
-    for (; set != 0; set &= set - 1) locks_[std::countr_zero(set)].unlock();
+  void unlock(const LockSet& set) {
+    if (threaded_) set.for_each([&](unsigned partition) { locks_[partition].unlock(); });
   }
 
   // Wakes the threads that wait for these partitions (base/long_wait.h).
-  void wake(LockSet set) {
-    for (; set != 0; set &= set - 1) locks_[std::countr_zero(set)].wake();
+  void wake(const LockSet& set) {
+    if (threaded_) set.for_each([&](unsigned partition) { locks_[partition].wake(); });
   }
 
   // For a worker that will change nothing in these partitions, not even what a value remembers of
   // its reads (the access clock aside): instead of their locks. False when it must take those.
-  bool begin_shared(unsigned worker, LockSet set) {
+  bool begin_shared(unsigned worker, const LockSet& set) {
     if (!threaded_ || !reads_.announce(worker, set)) return false;
-    for (; set != 0; set &= set - 1) locks_[std::countr_zero(set)].wait_until_free();
+    set.for_each([&](unsigned partition) { locks_[partition].wait_until_free(); });
     return true;
   }
   void end_shared(unsigned worker) { reads_.end(worker); }
 
   // For pipelines (see Table). The table may be growing in another worker's hands: a partition that
   // is busy is left alone. The last parameter: this worker has announced that it reads it.
-  bool announce(unsigned worker, LockSet set) { return threaded_ && reads_.announce(worker, set); }
+  bool announce(unsigned worker, const LockSet& set) {
+    return threaded_ && reads_.announce(worker, set);
+  }
+  // Only with several workers.
+  void prefetch_lock(const Key& key) { prefetch_line_to_write(&locks_[partition_of(key.table)]); }
   void prefetch_bucket(unsigned database, const Key& key, bool announced = false) {
     glance(key, announced, [&] { table(database, key).prefetch_bucket(key.hash); });
   }
@@ -167,17 +175,15 @@ class Keyspace {
   const Entry* random_entry(unsigned database, Rng& rng);
 
  private:
-  static constexpr unsigned kTableBits = 6;
-
-  void take(LockSet set) {
-    for (; set != 0; set &= set - 1) locks_[std::countr_zero(set)].lock();  // in ascending order
+  void take(const LockSet& set) {
+    set.for_each([&](unsigned partition) { locks_[partition].lock(); });
   }
-  void lock_after_reads(LockSet set);
+  void lock_after_reads(const LockSet& set);
   // Calls fn() while no other thread changes the key's partition.
   template <class Fn>
   void glance(const Key& key, bool announced, const Fn& fn) {
     if (!threaded_) return fn();
-    PartitionLock& lock = locks_[key.table % kPartitions];
+    PartitionLock& lock = locks_[partition_of(key.table)];
     if (announced) {
       if (lock.is_free()) fn();
       return;
@@ -190,6 +196,7 @@ class Keyspace {
   bool slots_, by_slot_;
   bool threaded_;
   std::uint32_t table_count_;
+  int table_shift_;  // the first bits of a hash choose the table
   std::unique_ptr<Table[]> empty_tables_;
   TableContext context_;
   SnapshotGuard guard_;

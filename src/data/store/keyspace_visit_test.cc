@@ -66,7 +66,7 @@ TEST(KeyspaceVisitTest, a_shared_read_of_all_partitions_sees_one_moment) {
   });
   Rng rng(1);
   do {
-    if (!keyspace.begin_shared(1, kAllPartitions)) continue;
+    if (!keyspace.begin_shared(1, keyspace.all_partitions())) continue;
     std::set<std::string> seen;
     std::size_t coming = 0;
     keyspace.for_each(0, [&](const Entry& entry) {

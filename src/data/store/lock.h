@@ -12,11 +12,6 @@
 
 namespace banyan::store {
 
-// A bit for each partition.
-using LockSet = std::uint64_t;
-inline constexpr unsigned kPartitions = 64;
-inline constexpr LockSet kAllPartitions = ~LockSet{0};
-
 class PartitionLock {
  public:
   // (Sequentially consistent, for SharedReads.)

@@ -12,11 +12,10 @@ void SharedReads::wake(Place& place) {
 // No wakeup is lost: a thread that sleeps was first counted in waiting_, then read `ends`, and then
 // still saw the partition being read. So the end of that read came later, saw the thread counted,
 // and changed `ends`.
-void SharedReads::Waiting::wait_for_end(LockSet set) {
+void SharedReads::Waiting::wait_for_end(const LockSet& set) {
   constexpr int kSpins = 200;
-  for (unsigned w = 0; w < reads_.workers_; ++w) {
-    Place& place = reads_.places_[w];
-    const auto is_read = [&] { return (place.reading.load(std::memory_order_seq_cst) & set) != 0; };
+  for (Place& place : reads_.places_) {
+    const auto is_read = [&] { return place.reads_any(set); };
     yield_until("shared reads to end", [&] { return !is_read(); });
     for (int spin = 0; is_read(); ++spin) {
       if (spin < kSpins) {

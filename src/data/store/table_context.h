@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "base/hash.h"
+#include "data/store/lock_set.h"
 
 namespace banyan::store {
 
@@ -22,6 +23,7 @@ class Preserver {
 
 struct TableContext {
   HashSecret secret;
+  unsigned partitions = kPartitionsMin;
   Preserver* preserver = nullptr;
   bool walking = false;           // some walk is active: writers must preserve
   std::uint8_t version = 0;       // what a bucket born now starts with

@@ -19,7 +19,8 @@ TableSet::Content::Content(std::uint32_t count, const TableSet& owner, const Tab
     : tables(std::make_unique<Table[]>(count)),
       used(std::make_unique<std::atomic<std::uint64_t>[]>((count + 63) / 64)),
       soonest(std::make_unique<std::atomic<UnixMs>[]>(count)),
-      totals(count > kPartitions ? std::make_unique<Totals[]>(kPartitions) : nullptr) {
+      totals(count > context.partitions ? std::make_unique<Totals[]>(context.partitions)
+                                        : nullptr) {
   for (std::uint32_t i = 0; i < count; ++i) {
     tables[i].set_owner(owner, context);
     soonest[i].store(kNever, std::memory_order_relaxed);
@@ -45,6 +46,7 @@ void TableSet::open() {
 }
 
 void TableSet::join(const TableContext& context) {
+  CHECK(context.partitions == context_->partitions);
   context_ = &context;
   if (!is_open()) return tables_.store(context.empty_tables, std::memory_order_release);
   for (std::uint32_t i = 0; i < count_; ++i) table(i).join(context);
@@ -52,7 +54,7 @@ void TableSet::join(const TableContext& context) {
 
 std::uint64_t TableSet::sum(std::atomic<std::uint64_t> Totals::*figure) const {
   std::uint64_t sum = 0;
-  for (unsigned i = 0; i < kPartitions; ++i)
+  for (unsigned i = 0; i < context_->partitions; ++i)
     sum += (content()->totals[i].*figure).load(std::memory_order_relaxed);
   return sum;
 }
@@ -150,13 +152,14 @@ std::uint32_t TableSet::random_table(Rng& rng, bool only_expiring) const {
   if (all == 0) return count_;
   std::uint64_t index = rng.below(all);
   std::uint32_t found = count_;
-  for (unsigned partition = 0; partition < std::min(kPartitions, count_); ++partition) {
+  const unsigned partitions = context_->partitions;
+  for (unsigned partition = 0; partition < partitions; ++partition) {
     const std::uint64_t keys = keys_of_partition(partition, only_expiring);
     if (index >= keys) {
       index -= keys;
       continue;
     }
-    for (std::uint32_t number = partition; number < count_; number += kPartitions) {
+    for (std::uint32_t number = partition; number < count_; number += partitions) {
       const std::uint64_t here = keys_of(table(number), only_expiring);
       if (here == 0) continue;
       found = number;

@@ -13,7 +13,6 @@
 #include <memory>
 #include <utility>
 
-#include "data/store/lock.h"
 #include "data/store/table.h"
 
 namespace banyan::store {
@@ -98,7 +97,7 @@ class TableSet {
   }
   Totals* totals_of(const Table& table) const {
     Totals* totals = content()->totals.get();
-    return totals == nullptr ? nullptr : totals + number_of(table) % kPartitions;
+    return totals == nullptr ? nullptr : totals + (number_of(table) & (context_->partitions - 1));
   }
   std::uint64_t sum(std::atomic<std::uint64_t> Totals::*figure) const;
   std::uint64_t keys_of_partition(unsigned partition, bool only_expiring) const;

@@ -8,8 +8,10 @@
 namespace banyan::node {
 
 namespace {
-// How much a blocked client may send in advance.
 constexpr std::size_t kReadAtOnceMax = 1024 * 1024;
+// Beyond this, the input of a writer that waits for memory, or of a node that sends us slots, stays
+// with its sender.
+constexpr std::size_t kHeldInputMax = 64 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
 constexpr std::size_t kLargeReplyBytes = 256 * 1024;
@@ -106,9 +108,10 @@ void Connection::receive_more() {
   if (closing_) return;
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
-  // A node that sends us slots can keep its writes on disk while this one compares the copies.
-  if (blocked_ && session_.imports_slots && pending().size() > kReadAtOnceMax)
-    stream_->watch_readable(false);
+  // Other blocked clients are still read, because that shows when they leave.
+  const bool must_spare_memory =
+      paused_ ? worker_.shared().policy.awaits_memory : blocked_ && session_.imports_slots;
+  if (must_spare_memory && pending().size() > kHeldInputMax) stream_->watch_readable(false);
   if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending(), true);
 }
 
@@ -423,7 +426,7 @@ void Connection::retry() {
   session_.last_used = worker_.loop().now();  // it could do nothing while it was blocked
   session_.unblock = nullptr;
   if (closing_) return;
-  if (session_.imports_slots && !yielding_) stream_->watch_readable(true);
+  if (pending().size() > kHeldInputMax && !yielding_) stream_->watch_readable(true);
   if (pending_.empty()) return flush_later();
   run(pending(), true);
 }

@@ -38,6 +38,7 @@ void Pause::refresh() {
   PauseKind strictest = PauseKind::none;
   for (const One& pause : all_) strictest = std::max(strictest, pause.kind);
   const PauseKind before = std::exchange(node_.policy().pause, strictest);
+  node_.policy().awaits_memory = is_on(PausePurpose::memory);
   node_.policy().refresh();
   if (strictest < before) retry_paused_clients(node_);
   node_.main_worker().loop().post([this] { set_timer(); });

@@ -473,7 +473,7 @@ void ClusterDriver::on_migrations() {
 void ClusterDriver::deliver(const Deliver& action) {
   dispatch::Dispatcher& dispatcher = node_.main_worker().dispatcher();
   const auto topic = action.is_sharded ? dispatch::Topic::shard_channel : dispatch::Topic::channel;
-  dispatcher.change(0, [&] {
+  dispatcher.change({}, [&] {
     (void)dispatcher.message_delivery().publish(topic, action.publication.channel,
                                                 action.publication.message);
   });

@@ -1,6 +1,6 @@
 #include "node/replication/parallel_writes.h"
 
-#include <bit>
+#include <algorithm>
 
 #include "dispatch/admission.h"
 #include "node/storage/stream_databases.h"
@@ -9,7 +9,7 @@
 namespace banyan::node {
 
 namespace {
-// A larger command is not copied into a run, and the memory of a larger partition is not kept.
+// A larger command is not copied into a run, and the memory of a larger share is not kept.
 constexpr std::size_t kRunPieceBytesMax = 64UL * 1024;
 constexpr resp::Limits kRunLimits{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
 }  // namespace
@@ -82,7 +82,7 @@ ParallelWrites::Outcome ParallelWrites::apply(commands::Session& session, Bytes 
       applied_commands_ += gathered_commands_;
     });
   }
-  for (std::string& commands : partitions_) {
+  for (std::string& commands : shares_) {
     commands.clear();
     if (commands.capacity() > kRunPieceBytesMax) free_spare_room(commands);
   }
@@ -91,11 +91,11 @@ ParallelWrites::Outcome ParallelWrites::apply(commands::Session& session, Bytes 
 }
 
 void ParallelWrites::free_buffers() {
-  for (std::string& commands : partitions_) std::string().swap(commands);
+  for (std::string& commands : shares_) std::string().swap(commands);
   std::vector<Write>().swap(unconfirmed_);
 }
 
-// Sorts the commands of the run into their partitions, and finds its end. MULTI and EXEC are left
+// Sorts the commands of the run into their shares, and finds its end. MULTI and EXEC are left
 // out, because the whole run is atomic.
 ParallelWrites::Outcome ParallelWrites::gather(const commands::Session& session, Bytes stream) {
   resp::RequestParser parser;
@@ -108,9 +108,9 @@ ParallelWrites::Outcome ParallelWrites::gather(const commands::Session& session,
     has_more = batch_.parse(parser, kRunLimits, stream.substr(at), /*is_stream=*/true);
     for (const dispatch::Request& request : batch_.requests()) {
       const commands::CommandSpec* const spec = request.found.spec;
-      if (is_partition_write(session, request)) {
+      if (is_write_of_one_share(session, request)) {
         unconfirmed_.push_back({stream.substr(at + request.begin, request.end - request.begin),
-                                static_cast<unsigned>(std::countr_zero(request.locks))});
+                                share_of(batch_.keys(request).front())});
         if (shared_.other_nodes != nullptr && spec->name != "del")
           shared_.other_nodes->on_replicated_write(batch_.keys(request));
       } else if (spec != nullptr && request.word_count == 1 &&
@@ -120,7 +120,7 @@ ParallelWrites::Outcome ParallelWrites::gather(const commands::Session& session,
         return run;
       }
       if (is_in_block) continue;
-      for (const Write& write : unconfirmed_) partitions_[write.partition] += write.command;
+      for (const Write& write : unconfirmed_) shares_[write.share] += write.command;
       gathered_commands_ += unconfirmed_.size();
       unconfirmed_.clear();
       run.bytes = at + request.end;
@@ -130,12 +130,16 @@ ParallelWrites::Outcome ParallelWrites::gather(const commands::Session& session,
   return run;
 }
 
-bool ParallelWrites::is_partition_write(const commands::Session& session,
-                                        const dispatch::Request& request) const {
+bool ParallelWrites::is_write_of_one_share(const commands::Session& session,
+                                           const dispatch::Request& request) const {
   using commands::Flag;
   const commands::CommandSpec* const spec = request.found.spec;
-  const bool is_one_partition = request.locks != 0 && (request.locks & (request.locks - 1)) == 0;
-  if (spec == nullptr || !has(spec->flags, Flag::write) || !is_one_partition ||
+  const std::span<const store::Key> keys = batch_.keys(request);
+  const bool is_one_share =
+      !keys.empty() && !request.reads_any_key && std::ranges::all_of(keys, [&](const auto& key) {
+        return share_of(key) == share_of(keys[0]);
+      });
+  if (spec == nullptr || !has(spec->flags, Flag::write) || !is_one_share ||
       has(spec->flags, Flag::exclusive | Flag::main_worker | Flag::moves_keys | Flag::blocking) ||
       request.end - request.begin > kRunPieceBytesMax)
     return false;
@@ -158,13 +162,13 @@ void ParallelWrites::run_lanes(const commands::Session& session) {
   std::vector<Loop*> idle;
   {
     const std::lock_guard lock(crew_->lock);
-    next_partition_ = 0;
+    next_share_ = 0;
     crew_->owner = this;
     crew_->lanes_taken = 1;
     idle.swap(crew_->idle);
   }
   for (Loop* helper : idle) helper->offload([crew = crew_, helper] { help(crew, helper); }, {});
-  take_partitions(*lanes_.front());
+  take_shares(*lanes_.front());
   std::unique_lock lock(crew_->lock);
   crew_->owner = nullptr;
   crew_->has_finished.wait(lock, [&] { return crew_->lanes_busy == 0; });
@@ -178,7 +182,7 @@ void ParallelWrites::help(const std::shared_ptr<Crew>& crew, Loop* helper) {
     Lane& lane = *owner->lanes_[crew->lanes_taken++];
     ++crew->lanes_busy;
     lock.unlock();
-    owner->take_partitions(lane);
+    owner->take_shares(lane);
     lock.lock();
     --crew->lanes_busy;
     crew->has_finished.notify_one();
@@ -186,9 +190,11 @@ void ParallelWrites::help(const std::shared_ptr<Crew>& crew, Loop* helper) {
   crew->idle.push_back(helper);
 }
 
-void ParallelWrites::take_partitions(Lane& lane) {
-  for (unsigned next = 0; (next = next_partition_++) < store::kPartitions;)
-    lane.run(partitions_[next]);
+void ParallelWrites::take_shares(Lane& lane) {
+  for (unsigned next = 0; (next = next_share_++) < kShares;) {
+    yield_point();
+    lane.run(shares_[next]);
+  }
 }
 
 // Moves the statistics of a lane to the main worker, where INFO finds them.

@@ -3,15 +3,16 @@
 // (docs/decisions/0056-a-lagging-replica-applies-writes-in-parallel.md).
 //
 // Vocabulary   A *run* is a sequence of writes, and of whole transactions, in which each command
-//              has all its keys in one partition. A *lane* is the state with which one thread runs
-//              commands. A *helper* is the background thread of another worker's loop.
-// Invariants   Each partition gets its writes in the order of the stream, from one thread. The main
+//              has all its keys in one *share*, which is a 64th of the partitions. A *lane* is the
+//              state with which one thread runs commands. A *helper* is the background thread of
+//              another worker's loop.
+// Invariants   Each share gets its writes in the order of the stream, from one thread. The main
 //              worker is alone on the node meanwhile, so clients, snapshots and the log see all of
 //              a run or none of it. No run is applied while anything observes single changes.
 // Threads      Only the main worker calls this class. To apply a run, the main worker and the
-//              helpers each repeatedly claim a partition and apply its writes. If a helper is busy
-//              with other work, the other threads claim more partitions. The main worker therefore
-//              waits only for a helper that has already claimed one.
+//              helpers each repeatedly claim a share and apply its writes. If a helper is busy with
+//              other work, the other threads claim more shares. The main worker therefore waits
+//              only for a helper that has already claimed one.
 // Failure      A command that fails is reported, and the rest of the run is applied all the same.
 #pragma once
 
@@ -56,6 +57,9 @@ class ParallelWrites {
   static constexpr std::size_t kRunBytesMin = 16UL * 1024;  // less is not worth an attempt
 
  private:
+  static constexpr unsigned kShares = store::kPartitionsMin;
+  static unsigned share_of(const store::Key& key) { return key.table % kShares; }
+
   struct Lane;
   // The state that a helper uses, possibly after the run has ended or this object is gone.
   struct Crew {
@@ -67,14 +71,15 @@ class ParallelWrites {
   };
   struct Write {
     Bytes command;
-    unsigned partition;
+    unsigned share;
   };
 
   Outcome gather(const commands::Session& session, Bytes stream);
-  bool is_partition_write(const commands::Session& session, const dispatch::Request& request) const;
+  bool is_write_of_one_share(const commands::Session& session,
+                             const dispatch::Request& request) const;
   void run_lanes(const commands::Session& session);
   static void help(const std::shared_ptr<Crew>& crew, Loop* helper);
-  void take_partitions(Lane& lane);
+  void take_shares(Lane& lane);
   void collect(Lane& lane, commands::Session& session, std::vector<Failure>& failures);
 
   dispatch::Dispatcher& dispatcher_;
@@ -84,9 +89,9 @@ class ParallelWrites {
   std::vector<std::unique_ptr<Lane>> lanes_;  // made for the first run; the first is ours
   dispatch::Batch batch_;
   std::vector<Write> unconfirmed_;  // the writes of a transaction whose EXEC has not come yet
-  std::array<std::string, store::kPartitions> partitions_;  // the commands of the run
+  std::array<std::string, kShares> shares_;  // the commands of the run
   std::size_t gathered_commands_ = 0;
-  std::atomic<unsigned> next_partition_ = 0;
+  std::atomic<unsigned> next_share_ = 0;
   std::uint64_t applied_commands_ = 0;
 };
 

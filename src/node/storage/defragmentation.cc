@@ -71,7 +71,7 @@ void Defragmentation::run_slice() {
   do {
     if (must_wait()) return;  // a later tick goes on
     const store::LockSet lock = pass_->next_lock();
-    if (lock == 0) return end_pass();
+    if (lock.empty()) return end_pass();
     main.dispatcher().change(lock, [this] { pass_->step(); });
     took = main.loop().precise_now() - begin;
   } while (took < length);

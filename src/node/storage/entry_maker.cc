@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +11,13 @@
 #include "data/persist/values.h"
 
 namespace banyan::node {
+
+namespace {
+// A load keeps processors busy for seconds, and the kernel lets a busy thread finish a time slice
+// of milliseconds before another one runs. The threads of other servers on this machine, whose
+// clients are waiting, thus wait for one run at most. An idle machine returns at once.
+void give_way() { std::this_thread::yield(); }
+}  // namespace
 
 EntryMaker::EntryMaker(const store::Keyspace& keyspace, const Options& options)
     : keyspace_(keyspace), options_(options) {
@@ -54,6 +62,7 @@ Result<> EntryMaker::pass_run() {
   if (run != nullptr) make(*run);
   run_ = run != nullptr ? std::move(run) : take_spare();
   CHECK(run_ != nullptr);
+  give_way();
   run_->bytes.clear();
   run_->items.clear();
   const std::lock_guard lock(yard_->lock);
@@ -101,6 +110,7 @@ void EntryMaker::help(const std::shared_ptr<Yard>& yard, Loop* helper) {
     ++yard->runs_under_way;
     lock.unlock();
     maker->make(*run);
+    give_way();
     lock.lock();
     CHECK(yard->runs_under_way > 0);
     --yard->runs_under_way;
@@ -137,7 +147,7 @@ void EntryMaker::make(Run& run) {
   Result<> done;
   for (const Item& item : run.items)
     if (done = make_entry(item, run, figures); !done) break;
-  for (std::size_t i = 0; i < store::kPartitions; ++i) {
+  for (std::size_t i = 0; i < kLocks; ++i) {
     if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
@@ -185,14 +195,14 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
     entry->set_access(clock - static_cast<std::uint32_t>(*key.meta.idle_seconds));
   }
   const store::Key place = keyspace_.key(entry->key());
-  run.made[place.table % store::kPartitions].push_back({entry, item.database, place});
+  run.made[place.table % kLocks].push_back({entry, item.database, place});
   return {};
 }
 
 // Inserts many entries at once, so that the cache misses of their buckets overlap.
-Result<> EntryMaker::insert(std::vector<Made>& made, std::size_t partition, Figures& figures) {
+Result<> EntryMaker::insert(std::vector<Made>& made, std::size_t lock_number, Figures& figures) {
   if (made.empty()) return {};
-  const std::lock_guard lock(locks_[partition]);
+  const std::lock_guard lock(locks_[lock_number]);
   for (const Made& each : made) table_of(each).prefetch_bucket(each.place.hash);
   for (const Made& each : made) (void)table_of(each).prefetch_entry(each.place.hash);
   for (Made& each : made) {

@@ -71,6 +71,8 @@ class EntryMaker {
  private:
   static constexpr std::size_t kRunBytes = 128 << 10;
   static constexpr std::size_t kRunsWaitingMax = 8;
+  // Table t is filled under lock t % kLocks, which thus covers whole partitions.
+  static constexpr std::size_t kLocks = store::kPartitionsMin;
 
   // An entry that is not yet in its table.
   struct Made {
@@ -85,7 +87,7 @@ class EntryMaker {
   struct Run {
     std::string bytes;  // never grows: the items view it
     std::vector<Item> items;
-    std::vector<Made> made[store::kPartitions];
+    std::vector<Made> made[kLocks];
   };
   // State that helpers may still use after the maker is gone.
   struct Yard {
@@ -104,7 +106,7 @@ class EntryMaker {
   std::unique_ptr<Run> take_spare();
   void make(Run& run);
   Result<> make_entry(const Item& item, Run& run, Figures& figures) const;
-  Result<> insert(std::vector<Made>& made, std::size_t partition, Figures& figures);
+  Result<> insert(std::vector<Made>& made, std::size_t lock_number, Figures& figures);
   store::Table& table_of(const Made& made) {
     return content_[made.database]->table_to_fill(made.place.table);
   }
@@ -113,8 +115,8 @@ class EntryMaker {
   const Options options_;
   Content content_;
   bool only_checks_ = false;
-  std::mutex locks_[store::kPartitions];  // over the new tables, as the keyspace's are over its own
-  std::unique_ptr<Run> run_;              // being filled
+  std::mutex locks_[kLocks];
+  std::unique_ptr<Run> run_;  // being filled
   Figures figures_;
   std::optional<Error> error_;  // the first
   std::shared_ptr<Yard> yard_ = std::make_shared<Yard>();

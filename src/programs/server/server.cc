@@ -54,7 +54,7 @@ void sweep_tracking(Worker& main) {
   if (!partition) return;
   const Instant end = main.loop().precise_now() + 1ms;
   for (; partition && main.loop().precise_now() < end; partition = table.next_to_sweep())
-    main.dispatcher().change(store::LockSet{1} << *partition, [&] { table.sweep(); });
+    main.dispatcher().change(store::LockSet(*partition), [&] { table.sweep(); });
 }
 
 Result<> open_log_file(Node& node) {

@@ -1,0 +1,98 @@
+// Plays about the way of pipelined writes to a replica: groups of writes on the primary, appends
+// that copy side by side, and the runs that a lagging replica applies on several threads.
+#include <fmt/format.h>
+
+#include "sim/worlds/replication/replication_checker.h"
+#include "sim/worlds/server/workers_scene.h"
+
+namespace banyan::sim {
+namespace {
+
+using Pipeline = std::vector<RespClient::Words>;
+
+std::int64_t field_of(RespClient& client, const std::string& name) {
+  const std::string text = client.call({"INFO", "replication"}).text;
+  const std::size_t at = text.find(name + ":");
+  return at == std::string::npos ? -1 : std::atoll(&text[at + name.size() + 1]);
+}
+
+void expect_the_same_data(Scene& s) {
+  s.wait_in_step(s.node, s.replica);
+  if (s.stage.is_over()) return;
+  s.expect(digest_of(find_server(s.stage.world(), s.node)->keyspace()) ==
+               digest_of(find_server(s.stage.world(), s.replica)->keyspace()),
+           "a replica is in step with its primary and holds other data");
+  RespClient& checker = s.client();
+  s.expect(checker.call({"INFO", "stats"}).text.contains("sync_full:1\r\n"),
+           "a replica could not follow the stream, and got a new snapshot");
+}
+
+// Each APPEND leaves a trace of its place in the order, so any other order gives other data. Some
+// values span blocks of the log.
+Pipeline appends(Scene& s, const std::string& writer) {
+  Pipeline pipeline;
+  for (std::uint64_t i = 0, count = s.rng.between(2, 24); i < count; ++i) {
+    const std::string key = "key" + std::to_string(s.rng.below(6));
+    const std::size_t padding = s.rng.chance(0.01) ? 70'000 : 0;
+    if (s.rng.chance(0.05)) pipeline.push_back({"SELECT", std::to_string(s.rng.below(2))});
+    if (s.rng.chance(0.2)) pipeline.push_back({"STRLEN", key});
+    pipeline.push_back({"APPEND", key, fmt::format("{}{}{:{}}", writer, i, "", padding)});
+  }
+  return pipeline;
+}
+
+void the_log_has_the_order_of_the_writes(Scene& s) {
+  static_cast<void>(s.client().call({"CONFIG", "SET", "repl-backlog-size", "16kb"}));
+  int left = 3;
+  for (const char* const name : {"a", "b", "c"}) {
+    s.stage.act([&s, &left, name] {
+      RespClient& writer = s.client();
+      for (int round = 0; round < 6; ++round) {
+        static_cast<void>(writer.reply(writer.ask_all(appends(s, name))));
+        s.moment();
+      }
+      --left;
+    });
+  }
+  s.stage.wait_until("all writers to be done", [&] { return left == 0; });
+  expect_the_same_data(s);
+}
+
+// Transactions raise two counters, which a client of the replica must always find equal.
+void a_run_is_applied_whole(Scene& s) {
+  RespClient &writer = s.client(), &onlooker = s.client_of(s.replica);
+  const auto is_done = std::make_shared<bool>(false);
+  s.stage.act([&s, &onlooker, is_done] {
+    while (!*is_done && !s.stage.is_over()) {
+      const resp::Value both = onlooker.call({"MGET", "left", "right"});
+      s.expect(both.items.size() != 2 || both.items[0].text == both.items[1].text,
+               "a client of the replica sees half a transaction");
+      s.stage.pause(draw_exponential(s.rng, 200us));
+    }
+  });
+  RespClient& checker = s.client_of(s.replica);
+  for (int round = 0; round < 3 && field_of(checker, "replica_parallel_writes") == 0; ++round) {
+    Pipeline pipeline;
+    for (int i = 0; i < 600; ++i) {
+      pipeline.push_back({"APPEND", "key" + std::to_string(s.rng.below(40)), std::to_string(i)});
+      if (s.rng.chance(0.1))
+        pipeline.insert(pipeline.end(), {{"MULTI"}, {"INCR", "left"}, {"INCR", "right"}, {"EXEC"}});
+    }
+    s.stage.world().pause(s.replica, 5s);
+    static_cast<void>(writer.reply(writer.ask_all(pipeline)));
+    expect_the_same_data(s);
+  }
+  s.expect(field_of(checker, "replica_parallel_writes") > 0, "the replica has applied no run");
+  *is_done = true;
+}
+
+constexpr Play kWritePlays[] = {
+    {"the log has the order of the writes", the_log_has_the_order_of_the_writes, true},
+    {"a run is applied whole", a_run_is_applied_whole, true},
+};
+
+}  // namespace
+
+std::span<const Play> plays_about_writes() { return kWritePlays; }
+
+}  // namespace banyan::sim
