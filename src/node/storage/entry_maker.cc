@@ -13,10 +13,16 @@
 namespace banyan::node {
 
 namespace {
-// A load keeps processors busy for seconds, and the kernel lets a busy thread finish a time slice
-// of milliseconds before another one runs. The threads of other servers on this machine, whose
-// clients are waiting, thus wait for one run at most. An idle machine returns at once.
-void give_way() { std::this_thread::yield(); }
+
+// A load keeps processors busy for seconds, and the kernel lets a busy thread run for milliseconds
+// before it turns to another. A loading thread therefore offers its processor about every 100 µs,
+// so that other servers on the machine can answer their clients. If no other thread is waiting, it
+// continues at once.
+void give_way_at(std::size_t step, std::size_t period) {
+  if (step % period == 0) std::this_thread::yield();
+}
+constexpr std::size_t kKeysAtOnce = 256, kLocksAtOnce = 8;
+
 }  // namespace
 
 EntryMaker::EntryMaker(const store::Keyspace& keyspace, const Options& options)
@@ -52,6 +58,7 @@ Result<> EntryMaker::add(std::size_t database, const persist::RdbKey& key) {
   persist::RdbKey& kept = run_->items.back().key;
   kept.key = keep(key.key);
   kept.payload = keep(key.payload);
+  give_way_at(run_->items.size(), kKeysAtOnce);
   return {};
 }
 
@@ -62,7 +69,6 @@ Result<> EntryMaker::pass_run() {
   if (run != nullptr) make(*run);
   run_ = run != nullptr ? std::move(run) : take_spare();
   CHECK(run_ != nullptr);
-  give_way();
   run_->bytes.clear();
   run_->items.clear();
   const std::lock_guard lock(yard_->lock);
@@ -110,7 +116,6 @@ void EntryMaker::help(const std::shared_ptr<Yard>& yard, Loop* helper) {
     ++yard->runs_under_way;
     lock.unlock();
     maker->make(*run);
-    give_way();
     lock.lock();
     CHECK(yard->runs_under_way > 0);
     --yard->runs_under_way;
@@ -145,13 +150,17 @@ EntryMaker::Counts EntryMaker::counts() const {
 void EntryMaker::make(Run& run) {
   Figures figures;
   Result<> done;
-  for (const Item& item : run.items)
+  std::size_t count = 0;
+  for (const Item& item : run.items) {
     if (done = make_entry(item, run, figures); !done) break;
+    give_way_at(++count, kKeysAtOnce);
+  }
   for (std::size_t i = 0; i < kLocks; ++i) {
     if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
     run.made[i].clear();
+    give_way_at(i, kLocksAtOnce);
   }
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();
