@@ -128,12 +128,6 @@ class Node : public commands::NodeBase, public NodeHooks {
   Snapshots& snapshots() { return *parts_.snapshots; }
   Transit& transit() { return *parts_.transit; }
 
-  // The port that replicas and Sentinels announce.
-  std::uint16_t replication_port() const {
-    const config::Tls& tls = settings().tls;
-    return tls.replication && tls.port != 0 ? tls.port : listening_port();
-  }
-
  protected:
   Node(Env& env, config::Loaded loaded, std::span<const commands::Family> families);
   ~Node();
@@ -185,6 +179,12 @@ class Node : public commands::NodeBase, public NodeHooks {
   const Instant started_;
   std::atomic<std::uint64_t> next_client_id_ = 0;
 };
+
+// The port that replicas and Sentinels announce.
+inline std::uint16_t replication_port(const Node& node) {
+  const config::Tls& tls = node.settings().tls;
+  return tls.replication && tls.port != 0 ? tls.port : node.listening_port();
+}
 
 inline Node& node_of(const commands::Call& call) { return static_cast<Node&>(*call.node); }
 

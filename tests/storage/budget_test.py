@@ -229,7 +229,8 @@ def test_a_slot_move_stops_before_it_overfills_its_target(nodes: Nodes):
         target.call("CONFIG", "SET", setting, 50 * MEGABYTE)
         move_slot(source, target)
         wait_until(lambda: last_move(source)[b"state"] == b"failed", "the move has ended", 60)
-        assert f"no room for the slots within its {setting}" in last_move(source)[b"message"].decode()
+        message = last_move(source)[b"message"].decode()
+        assert f"no room for the slots within its {setting}" in message
         assert not isinstance(target.client().pipeline([("SET", "a", 1)])[0], ReplyError)
         wait_until(lambda: target.call("DBSIZE") == 1, "the target has removed its copies", 60)
     assert figure(target, "used_memory_peak") < 50 * MEGABYTE and source.call("DBSIZE") == keys

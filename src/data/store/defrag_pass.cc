@@ -6,7 +6,7 @@ LockSet DefragPass::next_lock() {
   for (; database_ < keyspace_.database_count(); ++database_, table_ = 0) {
     if (bucket_ == 0 && table_ < keyspace_.table_count())
       table_ = keyspace_.database(database_).next_used(table_);
-    if (table_ < keyspace_.table_count()) return Keyspace::lock_of_table(table_);
+    if (table_ < keyspace_.table_count()) return lock_of_table(table_);
   }
   return {};
 }

@@ -113,7 +113,7 @@ class EvictionPool {
   std::size_t look(Keyspace& keyspace, const Sample& sample, Row& row, Rng& rng,
                    const Score& score) {
     std::size_t seen = 0;
-    const LockSet lock = Keyspace::lock_of_table(row.table);
+    const LockSet lock = lock_of_table(row.table);
     keyspace.lock(lock);
     Table& table = keyspace.database(sample.database).table(row.table);
     if (row.bucket == kAnyBucket)

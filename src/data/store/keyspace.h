@@ -75,7 +75,6 @@ class Keyspace {
   TableSet& database(unsigned number) { return *databases_[number]; }
   const TableSet& database(unsigned number) const { return *databases_[number]; }
 
-  static LockSet lock_of_table(std::uint32_t table) { return LockSet(partition_of(table)); }
   static LockSet lock_of(const Key& key) { return lock_of_table(key.table); }
   LockSet all_partitions() const { return LockSet::first(partition_count()); }
   // Not while this thread holds a lock or reads shared. A single worker takes no locks.

@@ -82,4 +82,6 @@ class LockSet {
   std::array<std::uint64_t, kWords> words_{};
 };
 
+inline LockSet lock_of_table(std::uint32_t table) { return LockSet(partition_of(table)); }
+
 }  // namespace banyan::store

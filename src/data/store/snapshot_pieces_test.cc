@@ -273,7 +273,7 @@ TEST(SnapshotPiecesThreadsTest, writers_of_other_threads_meet_the_walk_inside_en
   };
   std::thread one(write, 1), other(write, 2);
   while (walk->next_table() != nullptr) {
-    const LockSet lock = Keyspace::lock_of_table(walk->next_table_index());
+    const LockSet lock = lock_of_table(walk->next_table_index());
     keyspace.lock(lock);
     std::size_t work = 3;
     walk->step(4, work, keyspace.snapshots());

@@ -137,7 +137,7 @@ void LeftoverKeys::delete_keys(Slot slot, bool has_events) {
   constexpr std::size_t kAtOnce = 32;
   dispatch::Dispatcher& dispatcher = node_.main_worker().dispatcher();
   store::Keyspace& keyspace = node_.keyspace();
-  dispatcher.change(store::Keyspace::lock_of_table(slot), [&] {
+  dispatcher.change(store::lock_of_table(slot), [&] {
     unsigned number = 0;
     while (number + 1 < keyspace.database_count() &&
            keyspace.database(number).table(slot).size() == 0)

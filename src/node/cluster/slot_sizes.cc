@@ -23,7 +23,7 @@ void SlotSizes::step() {
 
 void SlotSizes::look() {
   const store::Keyspace& keyspace = node_.keyspace();
-  node_.main_worker().dispatcher().change(store::Keyspace::lock_of_table(slot_), [&] {
+  node_.main_worker().dispatcher().change(store::lock_of_table(slot_), [&] {
     const store::Table& table = keyspace.database(database_).table(slot_);
     const bool is_empty = table.size() == 0;
     for (int i = 0; i < kBucketsAtOnce && !is_empty && bucket_ < table.bucket_count(); ++i)

@@ -304,4 +304,11 @@ void Feed::handle_request(std::span<const Bytes> words) {
   on(feed::ReplConf{std::vector<std::string>(words.begin() + 1, words.end()), log_.next().bytes()});
 }
 
+void for_each_feed(const Feeds& feeds, const std::function<void(Feed&)>& act) {
+  std::vector<Feed*> all;
+  for (const auto& [id, feed] : feeds) all.push_back(feed.get());
+  for (Feed* feed : all)
+    if (!feed->is_over()) act(*feed);
+}
+
 }  // namespace banyan::node

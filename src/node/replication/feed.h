@@ -5,6 +5,8 @@
 #pragma once
 
 #include <deque>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -111,5 +113,10 @@ class Feed final : private StreamHandler, public RdbTarget {
   bool over_ = false;
   std::uint64_t bytes_out_ = 0;  // on the wire
 };
+
+using Feeds = std::map<std::uint64_t, std::unique_ptr<Feed>>;  // by id
+
+// `act` may end feeds, which removes them from `feeds`.
+void for_each_feed(const Feeds& feeds, const std::function<void(Feed&)>& act);
 
 }  // namespace banyan::node

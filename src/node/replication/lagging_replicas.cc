@@ -2,13 +2,12 @@
 
 #include <algorithm>
 
-#include "node/replication/replicas.h"
 #include "node/storage/transit.h"
 
 namespace banyan::node {
 
-LaggingReplicas::LaggingReplicas(Node& node, Replicas& replicas)
-    : node_(node), replicas_(replicas), spool_(node.transit().spool()), disk_(node.log(), spool_) {}
+LaggingReplicas::LaggingReplicas(Node& node, const Feeds& feeds)
+    : node_(node), feeds_(feeds), spool_(node.transit().spool()), disk_(node.log(), spool_) {}
 
 // While the disk fails, the backlog gives up its part of it.
 std::int64_t LaggingReplicas::backlog_on_disk() const {
@@ -33,7 +32,7 @@ void LaggingReplicas::on_turn() {
   const std::int64_t on_disk = backlog_on_disk();
   log::Offset needed(next.bytes() - backlog - on_disk);  // may be before the beginning
   const Feed* over_limit = nullptr;
-  for (const auto& [id, feed] : replicas_.all()) {
+  for (const auto& [id, feed] : feeds_) {
     const LogCursor* const cursor = feed->cursor();
     if (cursor == nullptr || cursor->is_cut_off()) continue;
     needed = std::min(needed, cursor->position());
@@ -49,7 +48,7 @@ void LaggingReplicas::on_turn() {
     disk_.take_until(log::Offset(next.bytes() - backlog));
   disk_.drop_before(needed);
   std::int64_t in_memory = disk_.lag_bytes();
-  for (const auto& [id, feed] : replicas_.all())
+  for (const auto& [id, feed] : feeds_)
     if (LogCursor* const cursor = feed->cursor()) {
       cursor->leave_memory();
       in_memory = std::max(in_memory, cursor->lag_in_memory());
@@ -58,7 +57,7 @@ void LaggingReplicas::on_turn() {
   node_.transit().set_log_bytes(has_lag_ ? in_memory - backlog : 0);
   if (std::exchange(losses_seen_, spool_.losses()) == spool_.losses()) return;
   const std::int64_t harmless = backlog + 4 * static_cast<std::int64_t>(Spool::kParcelBytes);
-  replicas_.for_each([&](Feed& feed) {
+  for_each_feed(feeds_, [&](Feed& feed) {
     if (feed.cursor() != nullptr && feed.cursor()->lag_in_memory() > harmless)
       feed.give_up(spool_.loss());
   });
@@ -68,7 +67,7 @@ void LaggingReplicas::on_turn() {
 void LaggingReplicas::tick() {
   on_turn();
   std::map<std::uint64_t, Instant> over_soft_limit;
-  replicas_.for_each([&](Feed& feed) { judge(feed, over_soft_limit); });
+  for_each_feed(feeds_, [&](Feed& feed) { judge(feed, over_soft_limit); });
   over_soft_limit_ = std::move(over_soft_limit);
 }
 

@@ -10,16 +10,14 @@
 
 #include <map>
 
+#include "node/replication/feed.h"
 #include "node/replication/log_on_disk.h"
 
 namespace banyan::node {
 
-class Feed;
-class Replicas;
-
 class LaggingReplicas {
  public:
-  LaggingReplicas(Node& node, Replicas& replicas);
+  LaggingReplicas(Node& node, const Feeds& feeds);
 
   LogOnDisk& disk() { return disk_; }
   const LogOnDisk& disk() const { return disk_; }
@@ -34,7 +32,7 @@ class LaggingReplicas {
   void judge(Feed& feed, std::map<std::uint64_t, Instant>& over_soft_limit);
 
   Node& node_;
-  Replicas& replicas_;
+  const Feeds& feeds_;
   Spool& spool_;
   LogOnDisk disk_;
   std::uint64_t losses_seen_ = 0;  // of the spool

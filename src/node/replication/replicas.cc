@@ -49,13 +49,6 @@ Feed* Replicas::find(std::uint64_t id) const {
   return found == feeds_.end() ? nullptr : found->second.get();
 }
 
-void Replicas::for_each(const std::function<void(Feed&)>& act) {
-  std::vector<Feed*> all;
-  for (const auto& [id, feed] : feeds_) all.push_back(feed.get());
-  for (Feed* feed : all)
-    if (!feed->is_over()) act(*feed);
-}
-
 void Replicas::close_all(Bytes reason) {
   for_each([&](Feed& feed) { feed.close(reason); });
 }

@@ -20,16 +20,15 @@ namespace banyan::node {
 
 class Replicas {
  public:
-  explicit Replicas(Node& node) : node_(node), lagging_(node, *this) {}
+  explicit Replicas(Node& node) : node_(node), lagging_(node, feeds_) {}
   ~Replicas();
 
   Feed& add(FeedOwner& owner, Connection::Handover client);
   // Removes the feed, which lives until the next turn.
   void remove(Feed& feed);
   Feed* find(std::uint64_t id) const;  // null if the feed has ended
-  const std::map<std::uint64_t, std::unique_ptr<Feed>>& all() const { return feeds_; }
-  // `act` may end feeds.
-  void for_each(const std::function<void(Feed&)>& act);
+  const Feeds& all() const { return feeds_; }
+  void for_each(const std::function<void(Feed&)>& act) { for_each_feed(feeds_, act); }
 
   void close_all(Bytes reason);
   // Closes the links of replicas that wait for a snapshot or receive one. They will ask again.
@@ -75,7 +74,7 @@ class Replicas {
 
   Node& node_;
   LaggingReplicas lagging_;
-  std::map<std::uint64_t, std::unique_ptr<Feed>> feeds_;
+  Feeds feeds_;
   std::vector<std::unique_ptr<Feed>> ended_;
   std::uint64_t last_id_ = 0;
   bool has_changed_ = false, lacks_majority_ = false;

@@ -17,15 +17,6 @@ namespace feed = replication::feed;
 namespace link = replication::link;
 namespace primary_clock = replication::primary_clock;
 
-namespace {
-
-void set_loading(Node& node, bool is_loading) {
-  node.policy().loading = is_loading;
-  node.policy().refresh();
-}
-
-}  // namespace
-
 Replication::Replication(Node& node)
     : node_(node),
       history_(node.log_history()),
@@ -50,7 +41,7 @@ Replication::Replication(Node& node)
 replication::ReplicaLink::Settings Replication::link_settings() const {
   const config::Settings& s = node_.settings();
   return {.listening_port = s.replication.announce_port != 0 ? s.replication.announce_port
-                                                             : node_.replication_port(),
+                                                             : replication_port(node_),
           .announce_ip = s.replication.announce_ip,
           .user = s.replication.primary_user,
           .password = s.replication.primary_password,
@@ -247,7 +238,7 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   node_.main_worker().alone([&] {
     // The log lacks the writes that clients made on this replica, so neither the files nor other
     // replicas can continue with it.
-    const bool had_local_writes = forget_own_keys();
+    const bool had_local_writes = forget_own_keys(node_);
     history_.promote(had_local_writes ? std::nullopt : position);
     if (had_local_writes) {
       node_.logger().notice(
@@ -391,58 +382,14 @@ void Replication::on_counter(feed::Counter counter) {
 void Replication::adopt_snapshot(DataLoader& loader,
                                  const std::optional<replication::Position>& position) {
   replicas_.close_all("the replication history has changed");
-  node_.durability().on_new_data();
-  node_.persistence().on_new_data();
-  auto old = std::make_shared<DataLoader::Content>();
-  DataLoader::Content content = loader.take();
-  node_.main_worker().dispatcher().change_alone([&] {
-    if (std::exchange(has_dropped_data_, false)) set_loading(node_, false);
-    node_.main_worker().dispatcher().announce(content);
-    *old = node_.keyspace().exchange(std::move(content));
-    loader.adopt_rest(node_);
-    forget_own_keys();
-    // In a chain, the copy may come from a writable replica.
-    node_.main_worker().dispatcher().stats().has_local_write = loader.origin().has_local_writes;
-    node_.shared().receipts.clear();
-    history_.begin(position);
-    history_.inherit(loader.origin().ancestry, loader.origin().last_write);
-  });
-  if (loader.origin().is_of_luajit) warn_of_changed_results(node_);
+  exchange_.adopt(loader, position);
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(quorum::epoch_of(position->replid));
-  node_.env().main_loop().offload([old] { old->clear(); }, [] {});
 }
 
 void Replication::drop_data(Task then) {
   replicas_.close_all("the replication history has changed");
-  node_.snapshots().set_torn(true);
-  node_.snapshots().stop();  // its walk would keep the old data
-  auto old = std::make_shared<DataLoader::Content>();
-  DataLoader::Content empty = DataLoader(node_.keyspace(), {}).take();
-  node_.main_worker().dispatcher().change_alone([&] {
-    node_.main_worker().dispatcher().announce(empty);
-    *old = node_.keyspace().exchange(std::move(empty));
-    has_dropped_data_ = true;
-    set_loading(node_, true);
-  });
-  // The threads that load would not reuse the pages that another thread has freed.
-  node_.env().main_loop().offload(
-      [old, &env = node_.env()] {
-        old->clear();
-        env.return_free_memory();
-      },
-      std::move(then));
-}
-
-// Forgets the keys that clients wrote on this replica: the data were replaced, or this node is now
-// a primary. Returns whether there were any.
-bool Replication::forget_own_keys() {
-  bool had_any = false;
-  for (const auto& worker : node_.workers()) {
-    worker->dispatcher().context().own_expiring.clear();
-    if (std::exchange(worker->dispatcher().stats().has_local_write, false)) had_any = true;
-  }
-  return had_any;
+  exchange_.drop_old_data(std::move(then));
 }
 
 // Files and snapshots record the epoch of their data in the replication id. A voter therefore keeps
@@ -478,8 +425,7 @@ void Replication::on_link_state() {
   if (upstream_.link().is_torn())
     replicas_.close_syncing("this server has applied only part of a transaction");
   publish_freshness(node_, upstream_);
-  if (!upstream_.link().is_replacing() && std::exchange(has_dropped_data_, false))
-    node_.main_worker().alone([&] { set_loading(node_, false); });
+  if (!upstream_.link().is_replacing()) exchange_.end_loading();
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
     node_.durability().on_wait();

@@ -14,6 +14,7 @@
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
+#include "node/replication/data_exchange.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/full_syncs.h"
 #include "node/replication/guardian.h"
@@ -126,7 +127,6 @@ class Replication final : private UpstreamOwner,
                       bool hands_over, std::optional<replication::Position>& own);
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
-  bool forget_own_keys();
   replication::ReplicaLink::Settings link_settings() const;
 
   Node& node_;
@@ -137,12 +137,12 @@ class Replication final : private UpstreamOwner,
   FullSyncs full_syncs_;
   QuorumGroup quorum_;
   DroppedWrites dropped_;
+  DataExchange exchange_{node_};
   Upstream upstream_;
   PlannedFailover failover_;
   PrimaryLease lease_;
   Guardian guardian_;
   bool is_from_aof_ = false;
-  bool has_dropped_data_ = false;  // and refuses clients for that reason
   bool wants_compression_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   BackupReport backup_report_;

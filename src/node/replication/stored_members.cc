@@ -10,7 +10,7 @@ namespace banyan::node {
 // At another port, the server is not the member that its group knows.
 std::string StoredMembers::path() const {
   return fmt::format("{}/members-{}.conf", node_.settings().persistence.directory,
-                     node_.replication_port());
+                     replication_port(node_));
 }
 
 void StoredMembers::read() {

@@ -27,7 +27,7 @@ Result<> SentinelDriver::start() {
   }
   sentinel_ =
       std::make_unique<sentinel::Sentinel>(configuration, random_seed(node_.env()), now(), sign_);
-  sentinel_->serve_at(node_.replication_port(), config.settings().security.password);
+  sentinel_->serve_at(replication_port(node_), config.settings().security.password);
   if (const auto& login = config.settings().replication; !login.primary_password_file.empty())
     sentinel_->log_in_with(login.primary_user, login.primary_password);
 

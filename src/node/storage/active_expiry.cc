@@ -113,7 +113,7 @@ bool ActiveExpiry::reclaim(Worker& worker) {
 
 void ActiveExpiry::expire_some(Worker& worker, unsigned database, std::uint32_t table,
                                Round& round) const {
-  worker.dispatcher().change(store::Keyspace::lock_of_table(table), [&] {
+  worker.dispatcher().change(store::lock_of_table(table), [&] {
     store::Table& keys = keyspace_.database(database).table(table);
     keys.field_expiries().soonest() < round.now
         ? expire_first_hash(worker, database, keys, round.now)

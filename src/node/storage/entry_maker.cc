@@ -21,7 +21,7 @@ namespace {
 void give_way_at(std::size_t step, std::size_t period) {
   if (step % period == 0) std::this_thread::yield();
 }
-constexpr std::size_t kKeysAtOnce = 256, kLocksAtOnce = 8;
+constexpr std::size_t kKeysPerTurn = 256, kLocksPerTurn = 8;
 
 }  // namespace
 
@@ -58,7 +58,7 @@ Result<> EntryMaker::add(std::size_t database, const persist::RdbKey& key) {
   persist::RdbKey& kept = run_->items.back().key;
   kept.key = keep(key.key);
   kept.payload = keep(key.payload);
-  give_way_at(run_->items.size(), kKeysAtOnce);
+  give_way_at(run_->items.size(), kKeysPerTurn);
   return {};
 }
 
@@ -153,14 +153,14 @@ void EntryMaker::make(Run& run) {
   std::size_t count = 0;
   for (const Item& item : run.items) {
     if (done = make_entry(item, run, figures); !done) break;
-    give_way_at(++count, kKeysAtOnce);
+    give_way_at(++count, kKeysPerTurn);
   }
   for (std::size_t i = 0; i < kLocks; ++i) {
     if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
     run.made[i].clear();
-    give_way_at(i, kLocksAtOnce);
+    give_way_at(i, kLocksPerTurn);
   }
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();

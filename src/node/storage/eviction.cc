@@ -369,7 +369,7 @@ std::int64_t Eviction::remove(dispatch::Dispatcher& dispatcher, const store::Can
   const Ticks began = read_ticks();
   commands::Context& context = dispatcher.context();
   std::int64_t freed = 0;
-  dispatcher.change(store::Keyspace::lock_of_table(candidate.table), [&] {
+  dispatcher.change(store::lock_of_table(candidate.table), [&] {
     store::Table& table = node_.keyspace().database(candidate.database).table(candidate.table);
     const store::Table::Slot slot = table.find_entry(candidate.bucket, candidate.entry);
     if (!slot || (is_volatile() && !slot.entry()->has_expiry()) ||

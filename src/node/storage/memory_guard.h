@@ -5,8 +5,8 @@
 // Vocabulary   Memory is *short* above 90 % of the budget, and *exhausted* above 95 %. The
 //              *reduction* is how much lower the limit on the data is for the time being.
 // Cost         The further the process is from the limit, the more rarely its size is read.
-// Threads      look() and the figures: any worker. set_total(): alone on the node. The rest: the main
-//              worker.
+// Threads      look() and the figures: any worker. set_total(): alone on the node. The rest: the
+//              main worker.
 #pragma once
 
 #include <atomic>

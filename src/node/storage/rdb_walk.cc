@@ -286,7 +286,7 @@ bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
 }
 
 void RdbWalk::save_buckets(std::uint32_t count, std::size_t& work) {
-  const store::LockSet lock = store::Keyspace::lock_of_table(walk_->next_table_index());
+  const store::LockSet lock = store::lock_of_table(walk_->next_table_index());
   keyspace_.lock(lock);
   walk_->step(count, work, keyspace_.snapshots());
   keyspace_.unlock(lock);

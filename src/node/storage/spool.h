@@ -11,8 +11,8 @@
 //              charged as TransferMemory. The segments leave a twentieth of the disk free.
 // Threads      keep(): any worker. The rest: the main worker's. A thread of its own writes, and the
 //              main worker reads.
-// Failure      If a write fails, its parcels stay in memory, and trouble() says why. The spool tries
-//              again after a second.
+// Failure      If a write fails, its parcels stay in memory, and trouble() says why. The spool
+//              tries again after a second.
 #pragma once
 
 #include <atomic>

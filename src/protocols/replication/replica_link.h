@@ -258,11 +258,9 @@ class ReplicaLink {
   void retry(Instant now, link::Actions& out, Bytes cause = {});
   void retry_later(Instant now, link::Actions& out, bool is_unknown = false, Bytes cause = {});
   void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
-  State step_after(State step) const;
   void send_step(State step, Instant now, link::Actions& out) const;
   void take_step(State step, link::Actions& out);
   void on_psync_reply(const std::string& line, Instant now, link::Actions& out);
-  bool has_new_history(Bytes line) const;
   bool ends_hand_over(const std::string& line, Instant now, link::Actions& out);
   bool is_outdated(Bytes replid, link::Actions& out) const;
   void on_continue(const std::string& line, Instant now, link::Actions& out);

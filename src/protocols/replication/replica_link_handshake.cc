@@ -32,6 +32,48 @@ std::vector<Position> parse_positions(Bytes text) {
   }
   return all;
 }
+
+State step_after(State step, const ReplicaLink::Settings& settings) {
+  switch (step) {
+    case State::ping_sent:
+      if (!settings.password.empty()) return State::auth_sent;
+      [[fallthrough]];
+    case State::auth_sent:
+      return State::port_sent;
+    case State::port_sent:
+      if (!settings.announce_ip.empty()) return State::ip_sent;
+      [[fallthrough]];
+    case State::ip_sent:
+      return State::capa_sent;
+    case State::capa_sent:
+      if (!settings.version.empty()) return State::version_sent;
+      [[fallthrough]];
+    case State::version_sent:
+    case State::none:
+    case State::connect:
+    case State::connecting:
+    case State::psync_sent:
+    case State::awaiting_snapshot:
+    case State::receiving_snapshot:
+    case State::loading_snapshot:
+    case State::streaming:
+      break;
+  }
+  return State::psync_sent;
+}
+
+// A replica that has become a primary has a new replication id. A server that does not know PSYNC
+// ... FAILOVER stays a replica, and offers us our own history, as it would to any replica of its
+// own.
+bool has_new_history(Bytes line, const std::optional<Position>& ours) {
+  for (const Bytes answer : {Bytes("+CONTINUE "), Bytes("+FULLRESYNC ")}) {
+    if (!line.starts_with(answer)) continue;
+    const Bytes id = line.substr(answer.size(), kReplidSize);
+    return is_replid(id) && (!ours || id != ours->replid);
+  }
+  return false;
+}
+
 }  // namespace
 
 void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
@@ -79,7 +121,7 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
                     host_and_port(*primary_), what, clean_cause(line)),
         out);
   }
-  take_step(step_after(state_), out);
+  take_step(step_after(state_, session_), out);
 }
 
 void ReplicaLink::handle(const LineTooLong&, Instant now, Actions& out) {
@@ -102,7 +144,7 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
         out);
     return retry(now, out, line);
   }
-  if (line.starts_with("-NOAUTH") && step_after(State::ping_sent) != State::auth_sent)
+  if (line.starts_with("-NOAUTH") && step_after(State::ping_sent, session_) != State::auth_sent)
     say(Level::warning,
         fmt::format("The primary {} requires a password, but masterauth is not set.",
                     host_and_port(*primary_)),
@@ -111,39 +153,10 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
       fmt::format("The primary {} responds; continuing the handshake.", host_and_port(*primary_)),
       out);
   // Send all commands at once, to save round trips: the replies arrive in order.
-  const State first = step_after(State::ping_sent);
-  for (State step = first; step != State::psync_sent; step = step_after(step))
+  const State first = step_after(State::ping_sent, session_);
+  for (State step = first; step != State::psync_sent; step = step_after(step, session_))
     send_step(step, now, out);
   take_step(first, out);
-}
-
-State ReplicaLink::step_after(State step) const {
-  switch (step) {
-    case State::ping_sent:
-      if (!session_.password.empty()) return State::auth_sent;
-      [[fallthrough]];
-    case State::auth_sent:
-      return State::port_sent;
-    case State::port_sent:
-      if (!session_.announce_ip.empty()) return State::ip_sent;
-      [[fallthrough]];
-    case State::ip_sent:
-      return State::capa_sent;
-    case State::capa_sent:
-      if (!session_.version.empty()) return State::version_sent;
-      [[fallthrough]];
-    case State::version_sent:
-    case State::none:
-    case State::connect:
-    case State::connecting:
-    case State::psync_sent:
-    case State::awaiting_snapshot:
-    case State::receiving_snapshot:
-    case State::loading_snapshot:
-    case State::streaming:
-      break;
-  }
-  return State::psync_sent;
 }
 
 void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
@@ -205,22 +218,10 @@ void ReplicaLink::take_step(State step, Actions& out) {
   out.emplace_back(std::move(psync));
 }
 
-// A replica that has become a primary has a new replication id. A server that does not know PSYNC
-// ... FAILOVER stays a replica, and offers us our own history, as it would to any replica of its
-// own.
-bool ReplicaLink::has_new_history(Bytes line) const {
-  for (const Bytes answer : {Bytes("+CONTINUE "), Bytes("+FULLRESYNC ")}) {
-    if (!line.starts_with(answer)) continue;
-    const Bytes id = line.substr(answer.size(), kReplidSize);
-    return is_replid(id) && (!position_ || id != position_->replid);
-  }
-  return false;
-}
-
 // Handles the reply to PSYNC ... FAILOVER. Returns true if the reply needs no further processing.
 bool ReplicaLink::ends_hand_over(const std::string& line, Instant now, Actions& out) {
   const HandOver before = std::exchange(hand_over_, HandOver::no);
-  const bool leads = has_new_history(line);
+  const bool leads = has_new_history(line, position_);
   // The node is already a primary: an earlier request succeeded, and its answer was lost with the
   // link.
   const bool led_before = before == HandOver::asked &&
