@@ -93,9 +93,7 @@ class Deployment:
         self.maxmemory = 0  # it is chosen once the data are there
         faults = {row for events in plan.rounds for event in events for row in event.rows}
         self.clock_library = compile_clock(folder) if "wrong-clock" in faults else None
-        self.disk_library = compile_library(folder) \
-            if faults & {"power-loss", "withdrawn-route", "power-loss-after-rejoining",
-                         "power-loss-after-slot-move", "slow-disk", "hung-disk"} else None
+        self.disk_library = compile_library(folder)
         self.names = Counter[str]()
         self.sites: list[Site] = []
         self.strangers: list[Member] = []
@@ -168,7 +166,7 @@ class Deployment:
             member.clock = WrongClock(self.folder / f"{name}.clock", self.clock_library)
             member.environment |= member.clock.environment
             preloaded.append(self.clock_library)
-        member.environment["LD_PRELOAD"] = " ".join(str(each) for each in preloaded if each)
+        member.environment["LD_PRELOAD"] = " ".join(str(each) for each in preloaded)
         return member
 
     def new_lone_server(self, name: str, number: int | None = None) -> Member:

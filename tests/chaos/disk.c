@@ -1,11 +1,14 @@
 /* Preloaded into servers by disk.py. It makes fsync slow or hang, and notes how much of each file
-   has been synchronised, so that a loss of power can take the rest. */
+   has been synchronised, so that a loss of power can take the rest. It also hides that the files
+   are in memory, because a server would not move data in transit there. */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -40,3 +43,9 @@ static int synchronise(long call, int file) {
 
 int fsync(int file) { return synchronise(SYS_fsync, file); }
 int fdatasync(int file) { return synchronise(SYS_fdatasync, file); }
+
+int statfs(const char* path, struct statfs* found) {
+  const int result = (int)syscall(SYS_statfs, path, found);
+  if (result == 0 && found->f_type == TMPFS_MAGIC) found->f_type = EXT4_SUPER_MAGIC;
+  return result;
+}

@@ -93,9 +93,9 @@ OPTIONS = [
         Option("defragmenting", excludes="with-previous-banyan from-previous-banyan", own_lines=(
             "maxmemory-auto yes", "active-defrag-ignore-bytes 1",
             "active-defrag-threshold-lower 0")),
-        # Nothing is spare in this budget, so all that is in transit goes to disk soon.
+        # The ballast fits into this budget only once, and leaves little room for data in transit.
         Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
-               own_lines=("memory-budget 16mb",)),
+               own_lines=("memory-budget 36mb",)),
     ]),
     Table("backlog", [
         Option("default-backlog", weight=2),

@@ -80,7 +80,7 @@ class Workload:
         for account in self.accounts:
             tag, key = self.place_of(account)
             commands += [(tag, command) for command in account.data.stock(key)]
-        if plan.has(*setups.MEMORY_LIMITS.split()):
+        if plan.has("tight-budget", *setups.MEMORY_LIMITS.split()):
             commands += [(resident, ("SET", f"ballast:{{{resident}}}:{number}", LARGE_VALUE,
                                      *("EX", 3600) * plan.has("full-cache")))
                          for number in range(BALLAST_KEYS)]
