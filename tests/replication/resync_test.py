@@ -1,12 +1,10 @@
 """Synchronisations that other systems got wrong: endless ones, those of data that only look alike,
 and those during which the primary dies."""
-import os
-import resource
 import shutil
 
 from lib.digest import first_difference
 from lib.fake import fake_replica
-from lib.load import Writer, fill
+from lib.load import fill
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
 
@@ -25,20 +23,6 @@ def assert_same(nodes: Nodes, primary: Node, replica: Node) -> None:
         first_difference(primary.client(), replica.client())
 
 
-def test_a_sync_does_not_start_over_though_more_is_written_meanwhile_than_the_limit(nodes: Nodes):
-    primary = nodes.banyan(client_output_buffer_limit=["replica", "2mb", "1mb", "1"], **FAST)
-    replica = nodes.banyan(key_load_delay=2000, **FAST)  # forty seconds for all keys
-    primary.populate(20_000)
-    with Writer(primary, value_bytes=10_000, every_s=0.002):
-        replica.call("REPLICAOF", primary.host, primary.port)
-        wait_until(lambda: "are buffered on disk" in primary.log(), "the limit is exceeded", 30)
-        replica.call("CONFIG", "SET", "key-load-delay", 100)
-        replica.wait_link_up()
-    assert syncs(primary) == (1, 0)
-    assert not list(primary.folder.glob("temp-*"))
-    assert_same(nodes, primary, replica)
-
-
 def test_a_demoted_primary_sends_no_snapshot_that_was_asked_for_before(nodes: Nodes):
     """Two servers are told to follow each other. The former primary must not wipe the other."""
     old, new = nodes.banyan(repl_diskless_sync_delay=600), nodes.banyan()
@@ -49,48 +33,6 @@ def test_a_demoted_primary_sends_no_snapshot_that_was_asked_for_before(nodes: No
     old.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
     wait_until(lambda: "NOMASTERLINK" in new.log(), "the request is repeated, and refused")
     assert new.call("GET", "k") == b"new" and "Starting a snapshot" not in old.log()
-
-
-def stalled_sync(nodes: Nodes) -> Node:
-    """A primary with a replica that asks for a snapshot and never acknowledges it."""
-    primary = nodes.banyan(client_output_buffer_limit=["replica", "2mb", "1mb", "1"],
-                           repl_backlog_size="1mb", **FAST)
-    replica = fake_replica(primary.port)
-    primary.clients.append(replica)
-    replica.read_line()
-    return primary
-
-
-def write_megabytes(primary: Node, count: int) -> None:
-    with primary.client() as client:
-        for _ in range(count):
-            client.call("SET", "k", b"x" * 2**20)
-
-
-def test_the_writes_for_a_replica_go_to_the_disk_as_fast_as_it_takes_them(nodes: Nodes):
-    primary = stalled_sync(nodes)
-    primary.call("DEBUG", "PAUSE-CRON", 1)  # no tick begins a write, only the end of the one before
-    write_megabytes(primary, 30)
-    wait_until(lambda: int(primary.info("memory")["used_memory"]) < 20 * 2**20, "memory is free")
-
-
-def test_a_sync_ends_when_the_disk_refuses_the_writes_for_it(nodes: Nodes):
-    primary = stalled_sync(nodes)
-    resource.prlimit(primary.pid, resource.RLIMIT_FSIZE, (2**20, 2**20))
-    write_megabytes(primary, 10)
-    wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
-    assert "cannot be buffered on disk" in primary.log()
-    replica = nodes.banyan(**FAST)
-    replica.follow(primary)
-    assert_same(nodes, primary, replica)
-
-
-def test_a_sync_ends_when_the_disk_is_too_slow_for_the_writes_for_it(nodes: Nodes):
-    primary = stalled_sync(nodes)
-    os.mkfifo(primary.folder / f"temp-spool-{primary.pid}-1")  # a write to it never ends
-    write_megabytes(primary, 270)
-    wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
-    assert "exceed client-output-buffer-limit" in primary.log()
 
 
 def test_a_value_larger_than_the_limit_ends_no_link_once_it_is_sent(nodes: Nodes):

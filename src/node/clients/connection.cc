@@ -9,8 +9,7 @@ namespace banyan::node {
 
 namespace {
 constexpr std::size_t kReadAtOnceMax = 1024 * 1024;
-// Beyond this, the input of a writer that waits for memory, or of a node that sends us slots, stays
-// with its sender.
+// Beyond this, the input of a writer that waits for memory stays with its sender.
 constexpr std::size_t kHeldInputMax = 64 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
@@ -109,9 +108,9 @@ void Connection::receive_more() {
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
   // Other blocked clients are still read, because that shows when they leave.
-  const bool must_spare_memory =
-      paused_ ? worker_.shared().policy.awaits_memory : blocked_ && session_.imports_slots;
-  if (must_spare_memory && pending().size() > kHeldInputMax) stream_->watch_readable(false);
+  if ((paused_ && worker_.shared().policy.awaits_memory && pending().size() > kHeldInputMax) ||
+      (blocked_ && session_.imports_slots && pending().size() > kReadAtOnceMax))
+    stream_->watch_readable(false);
   if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending(), true);
 }
 

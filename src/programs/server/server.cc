@@ -49,6 +49,8 @@ Result<> enter_directory(Node& node) {
 
 // Removes clients that have left from the tracking table, for at most a millisecond.
 void sweep_tracking(Worker& main) {
+  // A read can make room only in its own partition, which may have no other key.
+  main.dispatcher().limit_tracking();
   dispatch::TrackingTable& table = main.shared().tracking;
   std::optional<unsigned> partition = table.next_to_sweep();
   if (!partition) return;
