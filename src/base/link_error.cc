@@ -65,9 +65,12 @@ std::string link_error_lines(const std::vector<FailingLink>& links, Instant now)
   for (std::size_t i = 0; i < std::min(links.size(), kLinkErrorLinesMax); ++i) {
     const FailingLink& link = links[i];
     CHECK(link.error.is_set());
+    // Clients split the line at each comma, and some fail at a part without '='.
+    std::string text(link.error.cause());
+    std::ranges::replace(text, ',', ';');
     lines += fmt::format("link_error{}:kind={},peer={},name={},age_s={},text={}\r\n", i, link.kind,
                          inner_field(link.peer), inner_field(link.name),
-                         std::max(now - link.error.since(), Duration{}) / 1s, link.error.cause());
+                         std::max(now - link.error.since(), Duration{}) / 1s, text);
   }
   return lines;
 }

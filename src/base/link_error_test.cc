@@ -51,7 +51,7 @@ TEST(LinkError, lines_are_numbered_and_bounded) {
   link.error.set("NOPERM no, never", Instant{1s});
   EXPECT_EQ(link_error_lines({link}, Instant{8500ms}),
             "link_error0:kind=sentinel,peer=10.0.0.1:6379,name=a?b?,age_s=7,"
-            "text=NOPERM no, never\r\n");
+            "text=NOPERM no; never\r\n");
   const std::string lines = link_error_lines(std::vector(1000, link), {});
   EXPECT_EQ(std::ranges::count(lines, '\n'), 100);
   EXPECT_TRUE(lines.contains("\nlink_error99:"));

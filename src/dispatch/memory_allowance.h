@@ -10,6 +10,8 @@
 #include "base/thread_memory.h"
 #include "base/time.h"
 
+#include "base/result.h"
+
 namespace banyan::dispatch {
 
 class Dispatcher;

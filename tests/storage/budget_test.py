@@ -10,6 +10,7 @@ from lib.fake import fake_replica
 from lib.memory import MEGABYTE, WRITERS, figure, heap_bytes, run_all
 from lib.nodes import Node, Nodes, Skip
 from lib.resp import ReplyError
+from lib.switches import start_sentinel
 from lib.wait import wait_until
 
 DATA_MB = 80
@@ -88,6 +89,22 @@ def test_the_old_values_of_large_keys_go_to_disk_too(nodes: Nodes):
     check_stalled_sync(nodes, MEGABYTE, "set")
 
 
+def test_a_stalled_replica_costs_a_small_primary_neither_keys_nor_writes(nodes: Nodes):
+    primary, replica = nodes.banyan(maxmemory_policy="allkeys-lru", **PLAIN), nodes.banyan(**PLAIN)
+    replica.follow(primary)
+    write(primary, 10_000)
+    confine(primary)
+    limit = figure(primary, "used_memory") * 11 // 10
+    primary.call("CONFIG", "SET", "maxmemory", limit,
+                 "memory-budget", limit * 13 // 10 + 32 * MEGABYTE)
+    replica.pause()
+    for _ in range(2):
+        write(primary, 10_000)
+    replica.resume()
+    assert_same(nodes, primary, replica)
+    assert (figure(primary, "evicted_keys"), figure(primary, "sync_full")) == (0, 1)
+
+
 def check_sync_ends(primary: Node, reason: str) -> None:
     with staying_within(confine(primary), primary), fake_replica(primary.port) as replica:
         replica.read_line()
@@ -160,6 +177,30 @@ def test_the_load_from_disk_outlasts_the_primary(nodes: Nodes):
     assert replica.call("DEBUG", "DIGEST") == digest
 
 
+def test_a_snapshot_beyond_the_whole_budget_leaves_the_old_data(nodes: Nodes):
+    primary, replica, _ = strangers(nodes)
+    write(primary, tag="more:")
+    digest = replica.call("DEBUG", "DIGEST")
+    replica.call("REPLICAOF", primary.host, primary.port)
+    wait_until(lambda: "alone need more than the memory-budget" in replica.log(), "it refuses", 60)
+    assert replica.call("DEBUG", "DIGEST") == digest
+
+
+def test_sentinels_promote_a_replica_when_its_load_has_ended(nodes: Nodes):
+    primary, replica, _ = strangers(nodes)
+    digest = primary.call("DEBUG", "DIGEST")
+    begin_reload(primary, replica)
+    sentinel = start_sentinel(nodes, primary)
+    sentinel.call("SENTINEL", "SET", "g", "quorum", 1, "down-after-milliseconds", 1000,
+                  "failover-timeout", 180_000)
+    wait_until(lambda: "+slave slave" in sentinel.log(), "the Sentinel knows the replica", 30)
+    primary.kill()
+    wait_until(lambda: "no-good-slave" in sentinel.log(), "it passes the replica over", 30)
+    replica.call("CONFIG", "SET", "key-load-delay", 0)
+    wait_until(lambda: replica.info()["role"] == "master", "it promotes the replica", 60)
+    assert replica.call("DEBUG", "DIGEST") == digest
+
+
 def test_a_replica_that_ends_during_that_load_still_has_its_files(nodes: Nodes):
     for end, settings in ((Node.kill, {"appendonly": "yes"}), (Node.stop, {"save": "3600 1"})):
         primary, replica, _ = strangers(nodes, auto_aof_rewrite_percentage=0, **settings)
@@ -209,7 +250,7 @@ def last_move(node: Node) -> dict[bytes, bytes]:
 def test_a_slot_move_under_overwrites_stays_within_the_budget(nodes: Nodes):
     (source, target), _ = cluster.make_cluster(nodes, 2, 0, cluster_node_timeout=60_000, **PLAIN)
     write(source, tag="{b}")
-    with staying_within(confine(source, target), source, target):
+    with staying_within(confine(source), source, target):
         source.call("CONFIG", "SET", "rdb-key-save-delay", 10_000)
         move_slot(source, target)
         write(source, tag="{b}")

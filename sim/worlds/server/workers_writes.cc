@@ -10,10 +10,9 @@ namespace {
 
 using Pipeline = std::vector<RespClient::Words>;
 
-std::int64_t field_of(RespClient& client, const std::string& name) {
-  const std::string text = client.call({"INFO", "replication"}).text;
-  const std::size_t at = text.find(name + ":");
-  return at == std::string::npos ? -1 : std::atoll(&text[at + name.size() + 1]);
+bool has_applied_a_run(Scene& s) {
+  server::Server* const replica = find_server(s.stage.world(), s.replica);
+  return replica->replication().upstream().figures().parallel_writes > 0;
 }
 
 void expect_the_same_data(Scene& s) {
@@ -22,8 +21,7 @@ void expect_the_same_data(Scene& s) {
   s.expect(digest_of(find_server(s.stage.world(), s.node)->keyspace()) ==
                digest_of(find_server(s.stage.world(), s.replica)->keyspace()),
            "a replica is in step with its primary and holds other data");
-  RespClient& checker = s.client();
-  s.expect(checker.call({"INFO", "stats"}).text.contains("sync_full:1\r\n"),
+  s.expect(find_server(s.stage.world(), s.node)->replication().counters().full == 1,
            "a replica could not follow the stream, and got a new snapshot");
 }
 
@@ -70,8 +68,7 @@ void a_run_is_applied_whole(Scene& s) {
       s.stage.pause(draw_exponential(s.rng, 200us));
     }
   });
-  RespClient& checker = s.client_of(s.replica);
-  for (int round = 0; round < 3 && field_of(checker, "replica_parallel_writes") == 0; ++round) {
+  for (int round = 0; round < 3 && !has_applied_a_run(s); ++round) {
     Pipeline pipeline;
     for (int i = 0; i < 600; ++i) {
       pipeline.push_back({"APPEND", "key" + std::to_string(s.rng.below(40)), std::to_string(i)});
@@ -82,7 +79,7 @@ void a_run_is_applied_whole(Scene& s) {
     static_cast<void>(writer.reply(writer.ask_all(pipeline)));
     expect_the_same_data(s);
   }
-  s.expect(field_of(checker, "replica_parallel_writes") > 0, "the replica has applied no run");
+  s.expect(has_applied_a_run(s), "the replica has applied no run");
   *is_done = true;
 }
 

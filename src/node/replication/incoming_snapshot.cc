@@ -4,6 +4,7 @@
 
 #include "base/amounts.h"
 #include "node/clients/metrics.h"
+#include "node/storage/eviction.h"
 #include "node/storage/stream_databases.h"
 
 namespace banyan::node {
@@ -42,10 +43,11 @@ bool IncomingSnapshot::choose_way(std::optional<std::int64_t> announced_bytes) {
 Result<> IncomingSnapshot::receive(Bytes bytes) {
   bytes_ += bytes.size();
   TRY_DO(parser_->feed(bytes));
+  TRY_DO(check_room());
   if (way_ == Way::beside) {
     parcels_.clear();
     open_.clear();
-    return check_room();
+    return {};
   }
   Spool& spool = transit_.spool();
   if (is_spooled() && !spool.trouble().empty())
@@ -63,6 +65,14 @@ Result<> IncomingSnapshot::check_room() {
   constexpr std::uint64_t kBytesBetweenChecks = 256UL * 1024;
   if (bytes_ < next_check_) return {};
   next_check_ = bytes_ + kBytesBetweenChecks;
+  const auto allocated = static_cast<std::int64_t>(node_.env().allocated_bytes());
+  const std::int64_t needed =
+      is_spooled() ? static_cast<std::int64_t>(loader_->checked_bytes()) : allocated - old_bytes_;
+  if (const std::int64_t budget = node_.eviction().budget().total;
+      needed > budget && node_.eviction().guard().is_on())
+    return fail(
+        fmt::format("its data alone need more than the memory-budget of {}", memory_text(budget)));
+  if (way_ != Way::beside) return {};
   // An estimate that was nearly right is no reason to begin again.
   has_outgrown_room_ = !transit_.has_room_for_copy(old_bytes_, -old_bytes_ / 8);
   if (!has_outgrown_room_) return {};

@@ -43,6 +43,8 @@ class DataLoader final : private persist::RdbSink {
 
   std::uint64_t keys_loaded() const { return maker_.counts().loaded; }
   std::uint64_t keys_expired() const { return maker_.counts().expired; }
+  // The memory that the keys would take which were checked but not kept.
+  std::uint64_t checked_bytes() const { return maker_.counts().checked_bytes; }
   // Counts all keys read so far, also those left out: key-load-delay counts them, too.
   std::uint64_t keys_seen() const { return keys_seen_; }
   // After the end of the data: keys that were left out because they had expired or were empty.

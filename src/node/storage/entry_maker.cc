@@ -143,7 +143,7 @@ Result<> EntryMaker::finish() {
 
 EntryMaker::Counts EntryMaker::counts() const {
   const std::lock_guard lock(yard_->lock);
-  return {figures_.keys_loaded, figures_.expired.size()};
+  return {figures_.keys_loaded, figures_.expired.size(), figures_.checked_bytes};
 }
 
 // Any thread.
@@ -165,6 +165,7 @@ void EntryMaker::make(Run& run) {
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();
   figures_.keys_loaded += figures.keys_loaded;
+  figures_.checked_bytes += figures.checked_bytes;
   std::ranges::move(figures.expired, std::back_inserter(figures_.expired));
   std::ranges::move(figures.empty, std::back_inserter(figures_.empty));
   std::ranges::move(figures.corrected, std::back_inserter(figures_.corrected));
@@ -203,6 +204,7 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
   } else if (key.meta.idle_seconds) {
     entry->set_access(clock - static_cast<std::uint32_t>(*key.meta.idle_seconds));
   }
+  if (only_checks_) figures.checked_bytes += entry->memory_bytes();
   const store::Key place = keyspace_.key(entry->key());
   run.made[place.table % kLocks].push_back({entry, item.database, place});
   return {};

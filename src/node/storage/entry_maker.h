@@ -44,6 +44,7 @@ class EntryMaker {
   using ExpiredKey = node::ExpiredKey;
   struct Figures {
     std::uint64_t keys_loaded = 0;
+    std::uint64_t checked_bytes = 0;  // of the entries that were only checked
     std::vector<ExpiredKey> expired = {};
     std::vector<std::string> empty = {};  // collections without an item, as old versions wrote them
     std::vector<std::string> corrected = {};  // keys, each with what was put right in its value
@@ -63,7 +64,7 @@ class EntryMaker {
 
   Content& content() { return content_; }
   struct Counts {
-    std::uint64_t loaded = 0, expired = 0;
+    std::uint64_t loaded = 0, expired = 0, checked_bytes = 0;
   };
   Counts counts() const;                               // so far
   const Figures& figures() const { return figures_; }  // behind finish()

@@ -188,7 +188,7 @@ Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
   };
   const bool has_room = has_limit
                             ? (!is_forbidden() && !has_failed_) || data() < budget_.limit / 100 * 99
-                            : budget_.spare(data() / 11 * 10) > 0;
+                            : budget_.spare(data()) > 0;
   if (has_room) admitted_at = now;
   if (has_room) return {};
   return fail(Errc::custom,

@@ -43,6 +43,7 @@ class Eviction final : public dispatch::MemoryLimit {
   // Until memory is below the limit again, keys go in an order that is the same on all servers.
   // Active sites that have too many keys after a merge then evict the same ones, not twice as many.
   void use_common_order();
+  const MemoryGuard& guard() const { return guard_; }
   const MemoryBudget& budget() const { return budget_; }
   const Machine& machine() const { return machine_; }
   // What clients and scripts may borrow together; 0: any amount. It changes only in large steps.

@@ -25,9 +25,11 @@ struct MemoryBudget {
   std::int64_t for_two_copies() const {
     return (total - total / 8 - std::min(kProgramBytes, total / 2)) / 2 * 100 / 115;
   }
-  // What is left beside `used` bytes, after the waste of the allocator and a margin. It is negative
-  // for a server at its derived limit.
-  std::int64_t spare(std::int64_t used) const { return total / 100 * 85 - used / 10 * 11; }
+  // What may be allocated beside `used` bytes, so that the program and the waste of the allocator
+  // still leave a margin to the guard. It is about zero for a server at its derived limit.
+  std::int64_t spare(std::int64_t used) const {
+    return (total / 100 * 85 - std::min(kProgramBytes * 3 / 4, total / 4)) / 11 * 10 - used;
+  }
   // What data in transit may hold even if nothing is spare.
   std::int64_t transit_min() const { return std::max<std::int64_t>(total / 32, 2L * 1024 * 1024); }
   // What clients and scripts may borrow with `maxmemory-auto`, beside `data` bytes.

@@ -55,16 +55,18 @@ void MemoryGuard::relieve() {
   if (percent_ < kShortPercent) return;
   const Worker::Inside inside(node_.main_worker());
   const store::SnapshotGuard& snapshots = node_.keyspace().snapshots();
-  const auto held = static_cast<std::int64_t>(snapshots.memory()->bytes());
+  const auto held = static_cast<std::int64_t>(snapshots.memory()->bytes() +
+                                              node_.log().figures().bytes_beyond_backlog());
   if (const Instant now = node_.env().main_loop().now(); now >= next_warning_) {
     next_warning_ = now + kShortageLogPeriod;
     node_.logger().warning(
-        "The process uses {} % of the {} available to it, and snapshots hold {} of "
+        "The process uses {} % of the {} available to it, and data in transit hold {} of "
         "that. Writes that need memory are refused from {} % on.",
         percent_.load(), memory_text(total_), memory_text(held), kExhaustedPercent);
   }
-  // A snapshot would keep the evicted keys.
-  if (!snapshots.is_walking()) reduction_ = std::min(reduction_ + limit_ / 100, limit_ / 2);
+  // Data in transit make room first. Besides, a snapshot would keep the evicted keys.
+  if (held < total_ / 50 && !snapshots.is_walking())
+    reduction_ = std::min(reduction_ + limit_ / 100, limit_ / 2);
 }
 
 }  // namespace banyan::node

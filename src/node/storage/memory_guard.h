@@ -25,6 +25,8 @@ class MemoryGuard {
   void look(const Loop& loop);
   void tick();
 
+  bool is_on() const { return total_ != 0; }
+  bool is_short() const { return percent_ >= kShortPercent; }
   bool is_exhausted() const { return percent_ >= kExhaustedPercent; }
   std::int64_t reduction() const { return reduction_; }
 

@@ -16,6 +16,7 @@ std::int64_t Transit::held_bytes() const {
 }
 
 std::int64_t Transit::room() const {
+  if (node_.eviction().guard().is_short()) return 0;
   const MemoryBudget& budget = node_.eviction().budget();
   const std::int64_t data = static_cast<std::int64_t>(node_.env().allocated_bytes()) - held_bytes();
   return std::max(budget.spare(std::max<std::int64_t>(data, 0)), budget.transit_min());
@@ -44,7 +45,7 @@ void Transit::tick() {
 
 void Transit::review() {
   const std::int64_t least = node_.eviction().budget().transit_min(), held = held_bytes();
-  const std::int64_t room = held > least ? this->room() : least;
+  const std::int64_t room = held > least / 4 ? this->room() : least;
   spool_.on_turn(room, held > room);
   // Other holders, such as MIGRATE, are not relieved by writers that wait.
   const bool can_help =

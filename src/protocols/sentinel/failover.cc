@@ -192,7 +192,8 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
 State after_order(Group& group, const Peer& chosen, const Step& step) {
   const CommandLink& link = chosen.commands;
   if (group.failover.order.is_coordinated) return State::wait_promotion;
-  if (is_other_process(group, chosen)) return State::select_replica;
+  if (is_other_process(group, chosen) || (chosen.info && chosen.info->is_loading))
+    return State::select_replica;
   // A voter on a slow disk answers our order late. A second candidate would undo its election.
   const bool is_electing = chosen.info && chosen.info->is_voter && link.is_up() &&
                            step.now - group.failover.since < kHandoverMax;

@@ -87,7 +87,8 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
       replica.identity != Peer::Identity::member || replica.is_same_process(group.primary))
     return false;
-  if (must_wait_for_load(group, *replica.info, step)) return false;
+  // A server that is loading refuses the order, and may do so for minutes.
+  if (replica.info->is_loading || must_wait_for_load(group, *replica.info, step)) return false;
   if (has_joined_other_group(group, replica) || must_wait_for_others(group, replica, step))
     return false;
   if (is_locked_out(group, replica)) return false;
