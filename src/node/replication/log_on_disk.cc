@@ -11,7 +11,7 @@ log::Offset LogOnDisk::first() const {
 }
 
 void LogOnDisk::take_until(log::Offset end) {
-  constexpr std::size_t kPartBytes = Spool::kParcelBytes - 1;  // a string has one byte more
+  constexpr std::size_t kLogPartBytes = Spool::kParcelBytes - 1;  // a string has one byte more
   if (reader_ == nullptr || reader_->is_cut_off()) {
     parts_.clear();
     // Another worker may trim the log between these two calls; then the next turn tries again.
@@ -19,14 +19,15 @@ void LogOnDisk::take_until(log::Offset end) {
     if (reader_ == nullptr) return;
     ++beginnings_;
   }
-  while (std::cmp_greater_equal(end - reader_->position(), kPartBytes) && spool_.has_caught_up()) {
+  while (std::cmp_greater_equal(end - reader_->position(), kLogPartBytes) &&
+         spool_.has_caught_up()) {
     const log::Offset start = reader_->position();
     std::array<Bytes, 8> pieces;
     std::string bytes;
-    bytes.reserve(kPartBytes);
-    for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, kPartBytes)))
+    bytes.reserve(kLogPartBytes);
+    for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, kLogPartBytes)))
       bytes += piece;
-    CHECK(bytes.size() == kPartBytes);
+    CHECK(bytes.size() == kLogPartBytes);
     reader_->advance(bytes.size());
     parts_.push_back({start, spool_.store(std::move(bytes))});
   }
