@@ -58,7 +58,8 @@ class LockSet {
     used_words_ |= bit(partition / 64);
   }
   void remove(unsigned partition) {
-    if ((words_[partition / 64] &= ~bit(partition)) == 0) used_words_ &= ~bit(partition / 64);
+    words_[partition / 64] &= ~bit(partition);
+    if (words_[partition / 64] == 0) used_words_ &= ~bit(partition / 64);
   }
   LockSet& operator|=(const LockSet& other) {
     for_each_bit(other.used_words_, [&](unsigned w) { words_[w] |= other.words_[w]; });
