@@ -133,6 +133,9 @@ Result<AofFiles::Sizes> AofFiles::open_last() {
   TRY(std::unique_ptr<File> file, files.open_append(folder_->path_of(last)));
   TRY(const std::uint64_t size, file->size());
   if (is_new) TRY_DO(folder_->write(manifest_));
+  // An earlier process may have ended before the names of these files were on the disk.
+  TRY_DO(files.sync_directory(folder_->path()));
+  TRY_DO(files.sync_directory(directory_of(folder_->path())));
   Sizes sizes;
   std::vector<persist::AofFile> others = manifest_.increments;
   others.pop_back();
