@@ -69,20 +69,6 @@ std::vector<const Seen*> servers_of_shard(const View& view, int shard) {
   return members_where(view, [&](const Seen& its) { return its.is_up() && its.shard == shard; });
 }
 
-// Returns the server that leads the shard or is to lead it, or null if that is not clear. The first
-// primaries of successive shards are on different machines.
-const Seen* primary_of_shard(const View& view, int shard) {
-  std::vector<const Seen*> servers = servers_of_shard(view, shard);
-  if (std::ranges::count_if(servers, [](const Seen* its) { return owns_slots(*its); }) > 1)
-    return nullptr;
-  if (!servers.empty()) std::ranges::rotate(servers, servers.begin() + shard % std::ssize(servers));
-  std::erase_if(servers, [](const Seen* server) { return !server->leads(); });
-  if (servers.empty()) return nullptr;
-  return std::ranges::max(servers, {}, [&](const Seen* server) {
-    return std::pair(owns_slots(*server), replicas_of(view, *server).size());
-  });
-}
-
 NextStep form_shard(const View& view, int shard) {
   const Seen* const primary = primary_of_shard(view, shard);
   if (primary == nullptr) return std::nullopt;
@@ -172,6 +158,19 @@ NextStep assign_slots(const View& view, const Seen& teller) {
 }
 
 }  // namespace
+
+// The first primaries of successive shards are on different machines.
+const Seen* primary_of_shard(const View& view, int shard) {
+  std::vector<const Seen*> servers = servers_of_shard(view, shard);
+  if (std::ranges::count_if(servers, [](const Seen* its) { return owns_slots(*its); }) > 1)
+    return nullptr;
+  if (!servers.empty()) std::ranges::rotate(servers, servers.begin() + shard % std::ssize(servers));
+  std::erase_if(servers, [](const Seen* server) { return !server->leads(); });
+  if (servers.empty()) return nullptr;
+  return std::ranges::max(servers, {}, [&](const Seen* server) {
+    return std::tuple(owns_slots(*server), replicas_of(view, *server).size(), server->is_wanted);
+  });
+}
 
 NextStep join_cluster(const View& view) {
   const Seen* const teller = teller_of(view);

@@ -17,7 +17,7 @@ struct Holder {
   bool stays;
 };
 
-// A shard that has not been joined yet is represented by any of its empty servers.
+// A shard without slots is represented by the server that leads it or is to lead it.
 std::vector<Holder> holders_in(const View& view) {
   std::vector<Holder> holders;
   int slots = 0;
@@ -29,8 +29,7 @@ std::vector<Holder> holders_in(const View& view) {
     if (std::ranges::count(holders, shard, [](const Holder& its) { return its.primary->shard; }) >
         0)
       continue;
-    const Seen* const empty = first_where(
-        view, [&](const Seen& its) { return its.shard == shard && its.is_wanted && its.leads(); });
+    const Seen* const empty = primary_of_shard(view, shard);
     if (empty == nullptr) return {};
     holders.push_back({empty, {}, true});
   }
