@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/rdb_shape.h"
-#include "data/persist/value_filter.h"
+#include "data/persist/value_module.h"
 #include "data/sketches/dump_chunks.h"
-#include "data/values/filter_body.h"
+#include "data/values/opaque_body.h"
 
 namespace {
 
@@ -78,20 +78,20 @@ std::string written(const store::Entry& entry, std::size_t work) {
   ValueProgress progress;
   do {
     progress.work = work;
-  } while (!append_filter(out, entry, Compression::off, progress));
+  } while (!append_module_value(out, entry, Compression::off, progress));
   return out;
 }
 
 void load_and_use(std::uint64_t id, Bytes payload) {
   RdbReader reader(payload);
-  const auto loaded = load_filter(reader, id, "key");
+  const auto loaded = load_module_value(reader, id, "key");
   if (!loaded) return;
   const OwnedEntry entry(*loaded);
   for (int round = 0; round < 2; ++round) {
     const std::string saved = written(*entry, 1 + payload.size() % 90);
     RdbReader again_reader(saved);
     const auto again_id = again_reader.length();
-    const auto again = load_filter(again_reader, *again_id, "key");
+    const auto again = load_module_value(again_reader, *again_id, "key");
     CHECK(again && again_reader.at_end());
     const OwnedEntry second(*again);
     CHECK(written(*second, ValueProgress::kAllWork) == saved);

@@ -70,39 +70,36 @@ std::uint64_t checksum_of(const store::Entry& entry) {
   Checksum sum;
   std::uint64_t unordered = 0;
   IntegerText room;
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       add_string(sum, entry.text(room));
       break;
-    case values::Type::list:
+    case values::Shape::list:
       values::ListView(entry.body()).visit_all([&](const ListpackValue& each) {
         sum.add(each.as_text(room));
       });
       break;
-    case values::Type::set:
+    case values::Shape::set:
       values::Set::of(entry.body()).for_each([&](const ListpackValue& each) {
         unordered += Checksum().add(each.as_text(room)).value();
       });
       break;
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       // Adding zero turns -0 into 0, because only some encodings distinguish the two.
       values::SortedSetView(entry.body()).visit_all([&](Bytes member, double score) {
         sum.add(member).add(std::bit_cast<std::uint64_t>(score + 0.0));
       });
       break;
-    case values::Type::hash:
+    case values::Shape::hash:
       values::HashView(entry.body()).for_each([&](const values::HashField& field) {
         const auto expiry = static_cast<std::uint64_t>(field.expiry);
         unordered += Checksum().add(field.member).add(field.value).add(expiry).value();
       });
       break;
-    case values::Type::stream:
+    case values::Shape::stream:
       add_stream(sum, *entry.body().as<values::StreamValue>());
       break;
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k: {
+    case values::Shape::opaque: {
       std::string saved;
       persist::append_value(saved, entry, persist::Compression::off);
       sum.add(saved);

@@ -2,9 +2,9 @@
 
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
-#include "data/values/filter_body.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "data/values/opaque_body.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream_value.h"
@@ -87,8 +87,9 @@ void write_stream(json::Writer& out, const values::StreamValue& stream) {
               {"groups", json::list(stream.groups(), write_named_group)}});
 }
 
-// Writes the parameters and counters of a filter, whose items cannot be listed.
-void write_filter(json::Writer& out, const sketches::BloomFilter& filter) {
+// Each opaque type has an overload. The items of a filter cannot be listed, so its parameters and
+// counters are written.
+void write_opaque(json::Writer& out, const sketches::BloomFilter& filter) {
   const auto write_layer = [](json::Writer& to, const sketches::BloomFilter::Layer& layer) {
     to.object({{"capacity", layer.figures.capacity},
                {"items", layer.figures.items},
@@ -98,7 +99,7 @@ void write_filter(json::Writer& out, const sketches::BloomFilter& filter) {
   out.object({{"items", filter.items()}, {"layers", json::list(filter.layers(), write_layer)}});
 }
 
-void write_filter(json::Writer& out, const sketches::CuckooFilter& filter) {
+void write_opaque(json::Writer& out, const sketches::CuckooFilter& filter) {
   const auto write_layer = [&](json::Writer& to, const sketches::PagedBytes& layer) {
     to.object({{"buckets", filter.buckets_in(layer)}});
   };
@@ -108,11 +109,11 @@ void write_filter(json::Writer& out, const sketches::CuckooFilter& filter) {
               {"layers", json::list(filter.layers(), write_layer)}});
 }
 
-void write_filter(json::Writer& out, const sketches::CountMinSketch& sketch) {
+void write_opaque(json::Writer& out, const sketches::CountMinSketch& sketch) {
   out.object({{"width", sketch.width()}, {"depth", sketch.depth()}, {"count", sketch.count()}});
 }
 
-void write_filter(json::Writer& out, const sketches::TopK& top) {
+void write_opaque(json::Writer& out, const sketches::TopK& top) {
   const sketches::TopK::Options& options = top.options();
   const auto write_kept = [](json::Writer& to, const sketches::TopK::Kept& kept) {
     to.array({json::bytes(kept.item), kept.count});
@@ -127,31 +128,26 @@ void write_filter(json::Writer& out, const sketches::TopK& top) {
 void write_value(json::Writer& out, const store::Entry& entry) {
   IntegerText room;
   const auto write_element = [&](const ListpackValue& each) { out.bytes(each.as_text(room)); };
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       return out.bytes(entry.text(room));
-    case values::Type::list:
+    case values::Shape::list:
       out.begin_array();
       values::ListView(entry.body()).visit_all(write_element);
       return out.end_array();
-    case values::Type::set:
+    case values::Shape::set:
       out.begin_array();
       values::Set::of(entry.body()).for_each(write_element);
       return out.end_array();
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       return write_sorted_set(out, values::SortedSetView(entry.body()));
-    case values::Type::hash:
+    case values::Shape::hash:
       return write_hash(out, values::HashView(entry.body()));
-    case values::Type::stream:
+    case values::Shape::stream:
       return write_stream(out, *entry.body().as<values::StreamValue>());
-    case values::Type::bloom_filter:
-      return write_filter(out, values::BloomBody::of(entry.body()));
-    case values::Type::cuckoo_filter:
-      return write_filter(out, values::CuckooBody::of(entry.body()));
-    case values::Type::count_min_sketch:
-      return write_filter(out, values::SketchBody::of(entry.body()));
-    case values::Type::top_k:
-      return write_filter(out, values::TopKBody::of(entry.body()));
+    case values::Shape::opaque:
+      return values::with_opaque(
+          entry.type(), [&]<class Handle>(Handle) { write_opaque(out, Handle::of(entry.body())); });
   }
 }
 

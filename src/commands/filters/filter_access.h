@@ -5,7 +5,7 @@
 #pragma once
 
 #include "commands/call.h"
-#include "data/values/filter_body.h"
+#include "data/values/opaque_body.h"
 
 namespace banyan::filters {
 

@@ -4,7 +4,7 @@
 
 #include "data/persist/rdb_reader.h"
 #include "data/persist/rdb_shape.h"
-#include "data/persist/value_filter.h"
+#include "data/persist/value_module.h"
 
 namespace banyan::persist {
 
@@ -13,7 +13,7 @@ std::optional<std::string> foreign_type(RdbType type, Bytes payload) {
   if (type == RdbType::valkey_path_hash) return "pathhash";
   if (type != RdbType::module_2) return std::nullopt;
   const Result<std::uint64_t> id = RdbReader(payload).length();
-  if (!id || is_filter_module(*id)) return std::nullopt;
+  if (!id || is_known_module(*id)) return std::nullopt;
   return module_name(*id);
 }
 

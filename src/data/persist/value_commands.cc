@@ -174,37 +174,34 @@ void append_stream(std::string& out, Bytes key, const StreamValue& stream) {
 void append_as_commands(std::string& out, const Entry& entry) {
   const Bytes key = entry.key();
   IntegerText room;
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       append_command(out, {"SET", key, entry.text(room)});
       break;
-    case values::Type::list: {
+    case values::Shape::list: {
       Series items(out, "RPUSH", key);
       values::ListView(entry.body()).visit_all([&](const ListpackValue& item) {
         items.add({item.as_text(room)});
       });
       break;
     }
-    case values::Type::set: {
+    case values::Shape::set: {
       Series members(out, "SADD", key);
       values::Set::of(entry.body()).for_each([&](const ListpackValue& member) {
         members.add({member.as_text(room)});
       });
       break;
     }
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       append_sorted_set(out, key, entry.body());
       break;
-    case values::Type::hash:
+    case values::Shape::hash:
       append_hash(out, key, entry.body());
       break;
-    case values::Type::stream:
+    case values::Shape::stream:
       append_stream(out, key, *entry.body().as<StreamValue>());
       break;
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k: {  // no other command tells all of them
+    case values::Shape::opaque: {  // no other command tells all of them
       std::string payload;
       begin_dump(payload, rdb_type(entry));
       append_value(payload, entry, Compression::lzf);

@@ -8,9 +8,9 @@
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
 #include "data/store/entry_reader.h"
-#include "data/values/filter_body.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "data/values/opaque_body.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream.h"
@@ -333,7 +333,7 @@ TEST_P(ValuePiecesTest, a_value_may_change_between_the_steps_of_its_defragmentat
   all.push_back(sorted_set_of(10'000));
   all.push_back(stream_of(20'000, 2, 3));
   for (OwnedEntry& entry : all) {
-    if (entry->is_string() || entry->encoding() == values::Encoding::filter ||
+    if (entry->is_string() || entry->encoding() == values::Encoding::opaque ||
         (entry->type() == Type::stream && entry->free_effort() < 2))
       continue;
     OwnedEntry twin(Entry::make_copy(*entry, "key", kNoExpiry));

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "data/persist/rdb_shape.h"
-#include "data/persist/value_filter.h"
 #include "data/persist/value_hash.h"
 #include "data/persist/value_list.h"
+#include "data/persist/value_module.h"
 #include "data/persist/value_set.h"
 #include "data/persist/value_sorted_set.h"
 #include "data/persist/value_stream.h"
@@ -60,23 +60,20 @@ Result<Entry*> load_stream_entry(RdbReader& reader, RdbType type, Bytes key,
 }  // namespace
 
 RdbType rdb_type(const Entry& entry, config::RdbFormat format) {
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       return RdbType::string;
-    case values::Type::list:
+    case values::Shape::list:
       return kListType;
-    case values::Type::set:
+    case values::Shape::set:
       return set_rdb_type(entry);
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       return sorted_set_rdb_type(entry);
-    case values::Type::hash:
+    case values::Shape::hash:
       return hash_rdb_type(entry, format);
-    case values::Type::stream:
+    case values::Shape::stream:
       return stream_rdb_type(values::Stream::of(entry.body()), format);
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k:
+    case values::Shape::opaque:
       return RdbType::module_2;
   }
   return RdbType::string;
@@ -89,24 +86,21 @@ void append_value(std::string& out, const Entry& entry, ValueForm form) {
 
 bool append_value(std::string& out, const Entry& entry, ValueForm form, ValueProgress& progress) {
   const Compression compression = form.compression;
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       return append_text(out, entry, compression, progress);
-    case values::Type::list:
+    case values::Shape::list:
       return append_list(out, entry, compression, progress);
-    case values::Type::set:
+    case values::Shape::set:
       return append_set(out, entry, compression, progress);
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       return append_sorted_set(out, entry, compression, progress);
-    case values::Type::hash:
+    case values::Shape::hash:
       return append_hash(out, entry, form, progress);
-    case values::Type::stream:
+    case values::Shape::stream:
       return append_stream(out, values::Stream::of(entry.body()), form, progress);
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k:
-      return append_filter(out, entry, compression, progress);
+    case values::Shape::opaque:
+      return append_module_value(out, entry, compression, progress);
   }
   return true;
 }
@@ -143,7 +137,7 @@ static Result<Entry*> load_checked(RdbReader& reader, RdbType type, Bytes key,
 Result<Entry*> load_value(RdbReader& reader, RdbType type, Bytes key, const LoadOptions& options) {
   if (type == RdbType::module_2) {
     TRY(const std::uint64_t id, reader.length());
-    return load_filter(reader, id, key);
+    return load_module_value(reader, id, key);
   }
   Result<Entry*> loaded = load_checked(reader, type, key, options);
   if (loaded) return loaded;

@@ -1,5 +1,5 @@
 // Filters as a row of figures and arrays, in the order in which RedisBloom saves them. The RDB
-// format of module values is around it (data/persist/value_filter.h).
+// format of module values is around it (data/persist/value_module.h).
 //
 // Threads   None.
 // Failure   The functions that load check every figure: corrupt, or what the reader says.

@@ -8,7 +8,7 @@
 #include "data/persist/rdb_shape.h"
 #include "data/persist/rdb_test_support.h"
 #include "data/persist/values.h"
-#include "data/values/filter_body.h"
+#include "data/values/opaque_body.h"
 
 namespace banyan::sketches {
 namespace {

@@ -24,20 +24,24 @@ void Table::move_field_expiry(Bytes key, UnixMs before, UnixMs after) {
   owner_->lower_soonest(*this, after);
 }
 
+static bool may_be_rare(values::Type type) {
+  return type == values::Type::stream || is_opaque(type);
+}
+
 void Table::count_rarities(const Entry& entry, std::int64_t more) const {
-  if (is_filter(entry.type())) return owner_->count_rarity(Rarity::filter, more);
+  if (is_opaque(entry.type())) return owner_->count_rarity(rarity_of(entry.type()), more);
   const values::StreamValue& stream = values::Stream::of(entry.body());
   if (stream.producers() != nullptr) owner_->count_rarity(Rarity::stream_with_producers, more);
   if (stream.has_released()) owner_->count_rarity(Rarity::stream_with_released, more);
 }
 
 void Table::note_value(const Entry& entry) {
-  if (entry.type() > values::Type::hash) return count_rarities(entry, 1);
+  if (may_be_rare(entry.type())) return count_rarities(entry, 1);
   move_field_expiry(entry.key(), kNoExpiry, soonest_field_expiry(entry.type(), entry.body()));
 }
 
 void Table::forget_value(const Entry& entry) {
-  if (entry.type() > values::Type::hash) return count_rarities(entry, -1);
+  if (may_be_rare(entry.type())) return count_rarities(entry, -1);
   move_field_expiry(entry.key(), soonest_field_expiry(entry.type(), entry.body()), kNoExpiry);
 }
 

@@ -18,8 +18,13 @@
 namespace banyan::store {
 
 // Values that not every server can hold.
-enum class Rarity : std::uint8_t { filter, stream_with_producers, stream_with_released };
-inline constexpr std::size_t kRarities = 3;
+enum class Rarity : std::uint8_t { stream_with_producers, stream_with_released, first_opaque };
+constexpr Rarity rarity_of(values::Type opaque) {
+  return static_cast<Rarity>(std::to_underlying(Rarity::first_opaque) + std::to_underlying(opaque) -
+                             values::kFirstOpaque);
+}
+inline constexpr std::size_t kRarities =
+    std::to_underlying(Rarity::first_opaque) + values::kOpaqueTypes.size();
 
 class TableSet {
  public:

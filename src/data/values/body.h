@@ -31,7 +31,7 @@ enum class Encoding : std::uint8_t {
   quicklist,
   skiplist,
   stream,
-  filter,
+  opaque,
   small_hash  // reported as a listpack, which is what Redis would use
 };
 const char* name_of(Encoding encoding);  // as OBJECT ENCODING answers

@@ -3,9 +3,9 @@
 #include "base/touch.h"
 #include "data/encodings/big_hash.h"
 #include "data/encodings/member_tree.h"
-#include "data/values/filter_body.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "data/values/opaque_body.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream.h"
@@ -38,26 +38,20 @@ constexpr Operations kOperationsOf = {
 };
 
 const Operations& operations(Type type) {
-  switch (type) {
-    case Type::list:
+  switch (shape_of(type)) {
+    case Shape::list:
       return kOperationsOf<List>;
-    case Type::set:
+    case Shape::set:
       return kOperationsOf<Set>;
-    case Type::sorted_set:
+    case Shape::sorted_set:
       return kOperationsOf<SortedSet>;
-    case Type::hash:
+    case Shape::hash:
       return kOperationsOf<Hash>;
-    case Type::stream:
+    case Shape::stream:
       return kOperationsOf<Stream>;
-    case Type::bloom_filter:
-      return kOperationsOf<BloomBody>;
-    case Type::cuckoo_filter:
-      return kOperationsOf<CuckooBody>;
-    case Type::count_min_sketch:
-      return kOperationsOf<SketchBody>;
-    case Type::top_k:
-      return kOperationsOf<TopKBody>;
-    case Type::string:
+    case Shape::opaque:
+      return *with_opaque(type, []<class Handle>(Handle) { return &kOperationsOf<Handle>; });
+    case Shape::string:
       break;
   }
   CHECK(false);
@@ -68,10 +62,8 @@ const Operations& operations(Type type) {
 template <class Fn>
 auto with_big(Type type, Body body, const Fn& fn) -> decltype(fn(*body.as<StreamValue>())) {
   if (type == Type::stream) return fn(*body.as<StreamValue>());
-  if (type == Type::bloom_filter) return fn(BloomBody::of(body));
-  if (type == Type::cuckoo_filter) return fn(CuckooBody::of(body));
-  if (type == Type::count_min_sketch) return fn(SketchBody::of(body));
-  if (type == Type::top_k) return fn(TopKBody::of(body));
+  if (is_opaque(type))
+    return with_opaque(type, [&]<class Handle>(Handle) { return fn(Handle::of(body)); });
   if (body.encoding() == Encoding::quicklist) return fn(*body.as<Quicklist>());
   if (body.encoding() == Encoding::skiplist) return fn(*body.as<MemberTree>());
   if (body.encoding() != Encoding::hashtable) return {};
@@ -82,7 +74,7 @@ Loan* loan_of(Type type, Body body) {
   return with_big(type, body, [](auto& value) { return value.loan(); });
 }
 
-template <class Value>  // streams and filters
+template <class Value>  // streams and opaque values
 std::unique_ptr<Value> make_reader(const Value&) {
   return std::make_unique<Value>();
 }
@@ -140,7 +132,7 @@ std::uint64_t defragment(Type type, Body& body, BlockMover& mover, std::uint64_t
   if (cursor == 0 && body.encoding() == Encoding::stream)
     body.set(Encoding::stream, mover.offer_object(body.as<StreamValue>()));
   // The other bodies are plain blocks, or Movable.
-  const bool is_fixed = body.encoding() == Encoding::stream || body.encoding() == Encoding::filter;
+  const bool is_fixed = body.encoding() == Encoding::stream || body.encoding() == Encoding::opaque;
   if (void* block = body.pointer(); cursor == 0 && !is_fixed && mover.offer(block))
     body.set(body.encoding(), block, body.prefetch_bytes());
   return with_big(type, body, [&](auto& value) -> std::uint64_t {

@@ -1,6 +1,6 @@
 // The operations that all collections have in common: create, free, copy, measure.
 //
-// Each type's handle class (List, Hash, Set, SortedSet, Stream, FilterBody) provides it as static
+// Each type's handle class (List, Hash, Set, SortedSet, Stream, OpaqueBody) provides it as static
 // functions; data/values/collection.cc lists them.
 //
 // Threads   The thread that owns the body. destroy_body() may run on a background thread.

@@ -30,8 +30,8 @@ void FullSyncs::request(Feed& feed) {
   const replication::ReplicaProfile& profile = feed.core().profile();
   replication::SnapshotFilter filter = profile.filter;
   const bool saves_for_valkey = node_.settings().persistence.rdb_format == RdbFormat::valkey;
-  filter.is_for_other_family = profile.capa_eof && !profile.capa_rdb_14 && !profile.rdb_only &&
-                               profile.is_valkey_9() != saves_for_valkey;
+  filter.is_for_other_family = profile.capa_eof && !profile.reads_all_formats() &&
+                               !profile.rdb_only && profile.is_valkey_9() != saves_for_valkey;
   tell(plan::ReplicaWaiting{feed.id(), profile.capa_eof, profile.rdb_only, filter});
 }
 

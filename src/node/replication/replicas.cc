@@ -65,11 +65,14 @@ void Replicas::close_syncing(Bytes reason) {
 std::vector<replication::Extension> Replicas::extensions() const {
   const store::Keyspace& keyspace = node_.keyspace();
   std::vector<replication::Extension> used;
-  if (keyspace.has(store::Rarity::filter)) used.push_back(replication::Extension::filters);
+  for (const values::Type type : values::kOpaqueTypes)
+    if (const replication::Extension its = describe(type).capability;
+        keyspace.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
+      used.push_back(its);
   if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
       (keyspace.has(store::Rarity::stream_with_producers) ||
        keyspace.has(store::Rarity::stream_with_released)))
-    used.push_back(replication::Extension::streams_of_redis_8);
+    used.push_back(replication::kStreamsOfRedis8);
   return used;
 }
 

@@ -38,23 +38,20 @@ std::array<unsigned char, 20> sha1(Bytes data) {
 
 // The type numbers of Redis.
 std::uint32_t type_number(values::Type type) {
-  switch (type) {
-    case values::Type::string:
+  switch (shape_of(type)) {
+    case values::Shape::string:
       return 0;
-    case values::Type::list:
+    case values::Shape::list:
       return 1;
-    case values::Type::set:
+    case values::Shape::set:
       return 2;
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       return 3;
-    case values::Type::hash:
+    case values::Shape::hash:
       return 4;
-    case values::Type::stream:
+    case values::Shape::stream:
       return 6;
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k:
+    case values::Shape::opaque:
       return 5;
   }
   return 0;
@@ -92,7 +89,7 @@ void Digest::add_stream(const values::StreamValue& stream) {
 }
 
 // As it is saved, in pieces of a fixed size: it may be large.
-void Digest::add_filter(const store::Entry& entry) {
+void Digest::add_opaque(const store::Entry& entry) {
   constexpr std::size_t kPieceWork = 64UL * 1024;
   std::string piece;
   persist::ValueProgress progress;
@@ -105,18 +102,18 @@ void Digest::add_filter(const store::Entry& entry) {
 
 void Digest::add_content(const store::Entry& entry) {
   IntegerText room;
-  switch (entry.type()) {
-    case values::Type::string:
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
       return mix(entry.text(room));
-    case values::Type::list:
+    case values::Shape::list:
       return values::ListView(entry.body()).visit_all([&](const encodings::ListpackValue& value) {
         mix(value.as_text(room));
       });
-    case values::Type::set:
+    case values::Shape::set:
       return values::Set::of(entry.body()).for_each([&](const values::SetMember& member) {
         add_unordered(member.as_text(room));
       });
-    case values::Type::sorted_set:
+    case values::Shape::sorted_set:
       return values::SortedSetView(entry.body()).visit_all([&](Bytes member, double score) {
         char text[kDoubleTextMax];
         Digest pair;
@@ -124,7 +121,7 @@ void Digest::add_content(const store::Entry& entry) {
         pair.mix({text, write_shortest_double(text, score)});
         add_unordered(pair);
       });
-    case values::Type::hash:
+    case values::Shape::hash:
       return values::HashView(entry.body()).for_each([&](const values::HashField& field) {
         Digest element;
         element.mix(field.member);
@@ -132,13 +129,10 @@ void Digest::add_content(const store::Entry& entry) {
         if (field.expiry != kNoExpiry) element.add_unordered("!!hexpire!!");
         add_unordered(element);
       });
-    case values::Type::stream:
+    case values::Shape::stream:
       return add_stream(values::Stream::of(entry.body()));
-    case values::Type::bloom_filter:
-    case values::Type::cuckoo_filter:
-    case values::Type::count_min_sketch:
-    case values::Type::top_k:
-      return add_filter(entry);
+    case values::Shape::opaque:
+      return add_opaque(entry);
   }
 }
 

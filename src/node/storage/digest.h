@@ -35,7 +35,7 @@ class Digest {
   using Hash = std::array<unsigned char, 20>;
   void add_content(const store::Entry& entry);
   void add_stream(const values::StreamValue& stream);
-  void add_filter(const store::Entry& entry);
+  void add_opaque(const store::Entry& entry);
   Bytes view() const { return {reinterpret_cast<const char*>(bytes_.data()), bytes_.size()}; }
 
   Hash bytes_ = {};

@@ -1,6 +1,6 @@
 #include "protocols/active/bloom_additions.h"
 
-#include "data/values/filter_body.h"
+#include "data/values/opaque_body.h"
 
 namespace banyan::active {
 

@@ -40,8 +40,8 @@ struct Reading {
 // All commands that site_rules.cc lets into the log, sorted by name.
 constexpr Reading kReadings[] = {
     {"append", Action::change},
-    {"bf.add", Action::change, Type::filter, Shape::nothing, 3, Change::items},
-    {"bf.madd", Action::change, Type::filter, Shape::nothing, 3, Change::items},
+    {"bf.add", Action::change, Type::opaque, Shape::nothing, 3, Change::items},
+    {"bf.madd", Action::change, Type::opaque, Shape::nothing, 3, Change::items},
     {"bitfield", Action::change, Type::string, Shape::nothing, 4, Change::range},
     {"decr", Action::change, Type::string, Shape::one, 2, Change::sum},
     {"decrby", Action::change, Type::string, Shape::amount, 3, Change::sum},
@@ -70,7 +70,7 @@ constexpr Reading kReadings[] = {
     {"pexpireat", Action::deadline},
     {"pfadd", Action::change, Type::string, Shape::nothing, 2},
     {"pfcount", Action::change, Type::string, Shape::nothing, 2},
-    {"restore", Action::put, Type::filter, Shape::nothing, 4},
+    {"restore", Action::put, Type::opaque, Shape::nothing, 4},
     {"rpop", Action::list, Type::list, Shape::nothing, 2},
     {"rpush", Action::list, Type::list},
     {"sadd", Action::put, Type::set, Shape::names},
@@ -95,13 +95,13 @@ constexpr Reading kReadings[] = {
     {"zrem", Action::remove, Type::sorted_set, Shape::names},
 };
 static_assert(std::ranges::is_sorted(kReadings, {}, &Reading::name));
-constexpr Reading kFilterReading{"", Action::change, Type::filter, Shape::nothing, 2};
+constexpr Reading kOpaqueReading{"", Action::change, Type::opaque, Shape::nothing, 2};
 
 const Reading* reading_of(const Write& write) {
   const std::string name = lower(write.words[0]);
   const auto found = std::ranges::lower_bound(kReadings, Bytes(name), {}, &Reading::name);
   const Reading* reading = found != std::end(kReadings) && found->name == name ? found : nullptr;
-  if (reading == nullptr && name.contains('.')) reading = &kFilterReading;
+  if (reading == nullptr && name.contains('.')) reading = &kOpaqueReading;
   return reading != nullptr && write.words.size() >= reading->words_min ? reading : nullptr;
 }
 
@@ -185,10 +185,23 @@ void read_particulars(const Write& write, Edit& edit) {
 }  // namespace
 
 Type type_of(const store::Entry& entry) {
-  constexpr Type kByValue[] = {Type::string,     Type::list, Type::set,
-                               Type::sorted_set, Type::hash, Type::stream};
-  return values::is_filter(entry.type()) ? Type::filter
-                                         : kByValue[static_cast<std::size_t>(entry.type())];
+  switch (shape_of(entry.type())) {
+    case values::Shape::string:
+      return Type::string;
+    case values::Shape::list:
+      return Type::list;
+    case values::Shape::set:
+      return Type::set;
+    case values::Shape::sorted_set:
+      return Type::sorted_set;
+    case values::Shape::hash:
+      return Type::hash;
+    case values::Shape::stream:
+      return Type::stream;
+    case values::Shape::opaque:
+      break;
+  }
+  return Type::opaque;
 }
 
 Edit read_edit(const Write& write, std::size_t word) {
@@ -243,7 +256,7 @@ Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
   if (type == Type::set) return {"SADD", key, cell.name};
   if (type == Type::hash) return {"HSET", key, cell.name, cell.value};
   if (type == Type::sorted_set) return {"ZADD", key, cell.value, cell.name};
-  if (type == Type::filter) return {"RESTORE", key, "0", cell.value, "REPLACE"};
+  if (type == Type::opaque) return {"RESTORE", key, "0", cell.value, "REPLACE"};
   return {"SET", key, cell.value, "KEEPTTL"};
 }
 

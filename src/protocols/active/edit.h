@@ -16,7 +16,7 @@ class Entry;
 namespace banyan::active {
 
 // If concurrent writes give a key different types, the type that comes later in this list wins.
-enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, string };
+enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, opaque, string };
 inline constexpr std::size_t kTypes = 7;
 Type type_of(const store::Entry& entry);
 

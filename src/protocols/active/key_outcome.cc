@@ -203,7 +203,7 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
     return true;
   }
   // If both sites have created the same filter, nothing is lost, so no conflict is reported.
-  if (edit.type != Type::filter)
+  if (edit.type != Type::opaque)
     found.conflicts.push_back({.kind = Conflict::Kind::increment,
                                .database = database_,
                                .key = key_,

@@ -151,7 +151,7 @@ class KeyReplay {
     if (edit.action == Action::none) return true;
     if (edit.action == Action::list) return change_list(parsed);
     if (edit.type == Type::stream) return change_stream(parsed);
-    if (!key_.is_contested() || edit.type == Type::filter) return write(parsed.write.words);
+    if (!key_.is_contested() || edit.type == Type::opaque) return write(parsed.write.words);
     if (edit.deadline) return set_deadline(parsed, step);
     if (edit.action != Action::put && edit.action != Action::remove)
       return write(parsed.write.words);

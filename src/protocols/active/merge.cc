@@ -50,7 +50,7 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
   switch (type_of(entry)) {
     case Type::string:
       return resp::encode_command({"SET", key, entry.text(room), "KEEPTTL"});
-    case Type::filter:
+    case Type::opaque:
       return resp::encode_command(
           {"RESTORE", key, deadline, keys::dump_value(entry), "REPLACE", "ABSTTL"});
     case Type::sorted_set: {

@@ -63,8 +63,8 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "eof")) profile.capa_eof = true;
   if (equals_ignoring_case(value, "psync2")) profile.capa_psync2 = true;
   if (equals_ignoring_case(value, "history")) profile.capa_history = true;
-  if (equals_ignoring_case(value, "filters")) profile.capa_filters = true;
-  if (equals_ignoring_case(value, "rdb-14")) profile.capa_rdb_14 = true;
+  for (const Extension extension : all_extensions())
+    if (equals_ignoring_case(value, extension)) profile.extensions.insert(extension);
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
   if (equals_ignoring_case(value, "zstd")) profile.capa_zstd = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;

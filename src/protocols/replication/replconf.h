@@ -8,12 +8,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
 #include "protocols/quorum/history.h"
+#include "protocols/replication/extensions.h"
 
 namespace banyan::replication {
 
@@ -30,9 +32,6 @@ struct SnapshotFilter {
   bool needs_socket() const { return is_filtered() || is_for_other_family; }
 };
 
-// Data that only some replicas can hold.
-enum class Extension : std::uint8_t { filters, streams_of_redis_8 };
-
 // What a replica announces to get the newest format from Valkey.
 inline constexpr std::string_view kValkeyVersionAnnounced = "9.0.0";
 
@@ -44,11 +43,10 @@ struct ReplicaProfile {
   bool capa_psync2 = false;
   bool capa_history = false;  // Banyan only: it wants to know our previous histories
   bool fetches = false;       // an elected voter that copies our data although we do not lead
-  bool capa_filters = false;  // Banyan only: it supports RedisBloom's types
-  bool capa_rdb_14 = false;   // Banyan only: it reads all formats of Redis 8.8 and Valkey 9.1
   bool capa_zstd = false;     // Banyan only: it wants all that it receives compressed
   bool is_redis_8 = false;    // it has offered a second channel for the snapshot
   bool capa_quorum = false;   // Banyan only: it is in quorum mode, and keeps its promises
+  std::set<Extension> extensions{};  // Banyan only: those that it has announced
   // Banyan only (safekeeping.h). A replica that claims the primary's role reports where its last
   // write ends.
   bool tells_claims = false;
@@ -61,9 +59,11 @@ struct ReplicaProfile {
   // A replica without a port is a tool, which only passes on what it receives.
   bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
   bool can_hold(Extension extension) const {
-    return keeps_no_keys() ||
-           (extension == Extension::filters ? capa_filters : capa_rdb_14 || is_redis_8);
+    return keeps_no_keys() || extensions.contains(extension) ||
+           (extension == kStreamsOfRedis8 && is_redis_8);
   }
+  // Only Banyan reads the formats of both Redis 8.8 and Valkey 9.1.
+  bool reads_all_formats() const { return extensions.contains(kStreamsOfRedis8); }
   // Our replicas announce that version too, so that Valkey sends them its own format.
   bool is_valkey_9() const;
 };

@@ -342,25 +342,13 @@ void ReplicaFeed::handle(const SnapshotSent&, Instant now, Actions& out) {
 // code word a replica of Redis logs the answer, keeps its data and asks again later.
 void ReplicaFeed::handle(const ExtensionFound& event, Instant, Actions& out) {
   if (profile_.can_hold(event.extension)) return;
-  const bool has_filters = event.extension == Extension::filters;
-  constexpr Bytes kStreams =
-      "streams that have used XADD IDMP, XCFGSET or XNACK, which only Redis 8 and Banyan can hold. "
-      "Set 'rdb-format' to 'redis-7' or 'valkey' on the primary to replicate them without that "
-      "state";
-  constexpr Bytes kFilters =
-      "filters (keys of the types MBbloom--, MBbloomCF, CMSk-TYPE or TopK-TYPE), which only "
-      "replicas of Banyan can hold. SCAN 0 TYPE finds them";
+  Unfit unfit = explain_lack_of(event.extension);
   if (!event.is_logged)
     say(Level::warning,
-        fmt::format("Replica {} is refused: this server has {}", name(),
-                    has_filters ? kFilters : kStreams),
-        out);
+        fmt::format("Replica {} is refused: this server has {}", name(), unfit.for_log), out);
   if (state_ == State::handshake || state_ == State::wait_snapshot_start)
-    out.emplace_back(SendLine{fmt::format(
-        "-NOMASTERLINK Can't SYNC: this server has {}",
-        has_filters ? "filters (BF, CF, CMS, TOPK), which only replicas of Banyan can hold"
-                    : kStreams)});
-  drop(has_filters ? "it cannot hold filters" : "it cannot hold the streams of this server", out);
+    out.emplace_back(SendLine{"-NOMASTERLINK Can't SYNC: this server has " + unfit.for_replica});
+  drop(std::move(unfit.reason), out);
 }
 
 void ReplicaFeed::handle(const SnapshotFailed&, Instant, Actions& out) {

@@ -79,7 +79,7 @@ struct SnapshotBytesSent {
 struct SnapshotSent {};  // to the last byte
 // What comes next for the replica, the snapshot or the stream, has such keys.
 struct ExtensionFound {
-  Extension extension = Extension::filters;
+  Extension extension{};
   bool is_logged = false;  // that this replica cannot hold them has just been said
 };
 struct SnapshotFailed {};

@@ -439,7 +439,7 @@ TEST_F(ReplicaFeedTest, names_are_compared_where_they_are_known) {
 
 TEST_F(ReplicaFeedTest, a_replica_that_cannot_hold_filters_gets_an_answer_that_says_so) {
   introduce();
-  after(ExtensionFound{});
+  after(ExtensionFound{"filters"});
   ASSERT_EQ(lines().size(), 1U);
   EXPECT_TRUE(lines()[0].starts_with("-NOMASTERLINK ")) << "or Redis sends SYNC next";
   EXPECT_TRUE(said("10.0.0.7:6380 is refused"));
@@ -448,19 +448,19 @@ TEST_F(ReplicaFeedTest, a_replica_that_cannot_hold_filters_gets_an_answer_that_s
 
 TEST_F(ReplicaFeedTest, filters_that_come_later_end_the_stream_without_a_word_in_it) {
   until_online();
-  after(ExtensionFound{.is_logged = true});
+  after(ExtensionFound{.extension = "filters", .is_logged = true});
   EXPECT_TRUE(lines().empty());
   EXPECT_FALSE(said("refused"));
   EXPECT_TRUE(find<Disconnect>());
 }
 
 TEST_F(ReplicaFeedTest, filters_are_for_replicas_that_know_them_and_for_tools) {
-  after(ExtensionFound{});
+  after(ExtensionFound{"filters"});
   EXPECT_TRUE(actions.empty()) << "without a port it is a tool";
   introduce();
   after_replconf({"capa", "filters"});
   after_psync(kIdA, 501);
-  after(ExtensionFound{});
+  after(ExtensionFound{"filters"});
   EXPECT_TRUE(actions.empty());
   EXPECT_EQ(feed.state(), State::online);
 }

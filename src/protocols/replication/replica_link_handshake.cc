@@ -7,6 +7,7 @@
 
 #include "base/number.h"
 #include "protocols/quorum/lineage.h"
+#include "protocols/replication/extensions.h"
 #include "protocols/replication/replica_link.h"
 
 namespace banyan::replication {
@@ -171,8 +172,9 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
   } else if (step == State::ip_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "ip-address", session_.announce_ip}});
   } else if (step == State::capa_sent) {
-    SendCommand capa{
-        {"REPLCONF", "capa", "psync2", "capa", "history", "capa", "filters", "capa", "rdb-14"}};
+    SendCommand capa{{"REPLCONF", "capa", "psync2", "capa", "history"}};
+    for (const Extension extension : all_extensions())
+      capa.words.insert(capa.words.end(), {"capa", std::string(extension)});
     if (!session_.wants_file) capa.words.insert(capa.words.begin() + 1, {"capa", "eof"});
     if (session_.wants_compression) capa.words.insert(capa.words.end(), {"capa", "zstd"});
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});

@@ -123,24 +123,21 @@ class Construction {
 };
 
 std::vector<Bytes> sample_command(values::Type type, Bytes key) {
-  using values::Type;
-  switch (type) {
-    case Type::string:
+  using values::Shape;
+  switch (shape_of(type)) {
+    case Shape::string:
       return {"SET", key, "1"};
-    case Type::list:
+    case Shape::list:
       return {"RPUSH", key, "1"};
-    case Type::set:
+    case Shape::set:
       return {"SADD", key, "1"};
-    case Type::sorted_set:
+    case Shape::sorted_set:
       return {"ZADD", key, "1", "1"};
-    case Type::hash:
+    case Shape::hash:
       return {"HSET", key, "1", "1"};
-    case Type::stream:
+    case Shape::stream:
       return {"XADD", key, "1-1", "1", "1"};
-    case Type::bloom_filter:
-    case Type::cuckoo_filter:
-    case Type::count_min_sketch:
-    case Type::top_k:
+    case Shape::opaque:
       break;
   }
   return {"RESTORE", key, "0", ""};

@@ -11,26 +11,10 @@ namespace {
 
 // Returns a command that only those servers have which can hold the value, or nothing.
 Bytes telling_command(const store::Entry& entry) {
-  using values::Type;
-  switch (entry.type()) {
-    case Type::hash:
-      return values::HashView(entry.body()).soonest_expiry() == kNoExpiry ? "" : "HPEXPIREAT";
-    case Type::bloom_filter:
-      return "BF.ADD";
-    case Type::cuckoo_filter:
-      return "CF.ADD";
-    case Type::count_min_sketch:
-      return "CMS.INCRBY";
-    case Type::top_k:
-      return "TOPK.ADD";
-    case Type::string:
-    case Type::list:
-    case Type::set:
-    case Type::sorted_set:
-    case Type::stream:
-      break;
-  }
-  return "";
+  if (is_opaque(entry.type())) return describe(entry.type()).command;
+  const bool has_expiring_fields = entry.type() == values::Type::hash &&
+                                   values::HashView(entry.body()).soonest_expiry() != kNoExpiry;
+  return has_expiring_fields ? "HPEXPIREAT" : "";
 }
 
 // The other kind of NOPERM is about the command.

@@ -1,12 +1,10 @@
-#include "data/persist/value_filter.h"
+#include "data/persist/value_module.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
-
 #include "data/persist/rdb_shape.h"
 #include "data/sketches/saved_form.h"
-#include "data/values/filter_body.h"
+#include "data/values/opaque_body.h"
 
 namespace banyan::persist {
 
@@ -115,65 +113,52 @@ class ModuleReader final : public sketches::FigureReader {
   std::string scratch_;
 };
 
-struct Kind {
-  Type type;
-  std::uint64_t version;  // of the encoding: what is written, and the newest that can be read
-  void (*save)(ModuleWriter& out, const Entry& entry);
-  Result<Entry*> (*load)(ModuleReader& in, std::uint64_t version, Bytes key);
-};
-
-template <class Body, auto kLoad>
-constexpr Kind kind_of(std::uint64_t newest) {
-  return {.type = Body::kType,
-          .version = newest,
-          .save = [](ModuleWriter& out, const Entry& entry) { save(out, Body::of(entry.body())); },
-          .load = [](ModuleReader& in, std::uint64_t version, Bytes key) -> Result<Entry*> {
-            TRY(auto filter, kLoad(in, version));
-            TRY_DO(in.end());
-            Entry* const entry = Entry::make_collection(key, Body::kType);
-            Body::of(entry->body()) = std::move(filter);
-            return entry;
-          }};
+std::optional<Type> type_of_module(std::uint64_t id) {
+  const std::string name = module_name(id);
+  for (const Type type : values::kOpaqueTypes)
+    if (name == values::name_of(type)) return type;
+  return std::nullopt;
 }
-constexpr Kind kKinds[] = {
-    kind_of<values::BloomBody, sketches::load_bloom>(4),
-    kind_of<values::CuckooBody, sketches::load_cuckoo>(4),
-    kind_of<values::SketchBody, sketches::load_sketch>(0),
-    kind_of<values::TopKBody, sketches::load_top_k>(0),
-};
+
+template <class Handle>
+Result<Entry*> load_operands(RdbReader& reader, std::uint64_t version, Bytes key) {
+  ModuleReader in(reader);
+  TRY(auto value, Handle::kLoad(in, version));
+  TRY_DO(in.end());
+  Entry* const entry = Entry::make_collection(key, Handle::kType);
+  Handle::of(entry->body()) = std::move(value);
+  return entry;
+}
 
 }  // namespace
 
-bool append_filter(std::string& out, const Entry& entry, Compression compression,
-                   ValueProgress& progress) {
+bool append_module_value(std::string& out, const Entry& entry, Compression compression,
+                         ValueProgress& progress) {
   ModuleWriter writer(out, compression, progress);
-  const Kind& kind = *std::ranges::find(kKinds, entry.type(), &Kind::type);
-  writer.begin(kind.type, kind.version);
-  kind.save(writer, entry);
+  values::with_opaque(entry.type(), [&]<class Handle>(Handle) {
+    writer.begin(Handle::kType, Handle::kVersion);
+    save(writer, Handle::of(entry.body()));
+  });
   return writer.end();
 }
 
-bool is_filter_module(std::uint64_t id) {
-  const std::string name = module_name(id);
-  return std::ranges::any_of(kKinds,
-                             [&](const Kind& kind) { return name == values::name_of(kind.type); });
-}
+bool is_known_module(std::uint64_t id) { return type_of_module(id).has_value(); }
 
-Result<Entry*> load_filter(RdbReader& reader, std::uint64_t id, Bytes key) {
+Result<Entry*> load_module_value(RdbReader& reader, std::uint64_t id, Bytes key) {
   const std::string name = module_name(id);
   const std::uint64_t version = module_version(id);
-  const auto* const kind = std::ranges::find_if(
-      kKinds, [&](const Kind& known) { return name == values::name_of(known.type); });
-  if (kind == std::end(kKinds))
+  const std::optional<Type> type = type_of_module(id);
+  if (!type)
     return fail(
         Errc::corrupt,
         fmt::format("The snapshot contains a value of the unsupported module type '{}'", name));
-  if (version > kind->version)
-    return reader.corrupt(fmt::format("{}: encoding version {} is too new", name, version));
-  ModuleReader in(reader);
-  Result<Entry*> loaded = kind->load(in, version, key);
-  if (loaded) return loaded;
-  return std::unexpected(std::move(loaded).error().in(name + " integrity check failed"));
+  return values::with_opaque(*type, [&]<class Handle>(Handle) -> Result<Entry*> {
+    if (version > Handle::kVersion)
+      return reader.corrupt(fmt::format("{}: encoding version {} is too new", name, version));
+    Result<Entry*> loaded = load_operands<Handle>(reader, version, key);
+    if (loaded) return loaded;
+    return std::unexpected(std::move(loaded).error().in(name + " integrity check failed"));
+  });
 }
 
 }  // namespace banyan::persist

@@ -1,0 +1,67 @@
+// The classes of the opaque types (type.h), and the handle of their bodies, which creates, frees,
+// copies and measures them for the keyspace.
+//
+// Threads   The thread that holds the lock of the entry's partition.
+#pragma once
+
+#include "data/sketches/saved_form.h"
+#include "data/values/body.h"
+#include "data/values/type.h"
+
+namespace banyan::values {
+
+// `Class` needs copy(), memory_bytes(), page_count(), loan() and share_with(), and an overload of
+// save() as in saved_form.h. `kNewest` is the version of that form which is written.
+template <class Class, auto kLoader, std::uint64_t kNewest>
+struct OpaqueClass {
+  using Value = Class;
+  static constexpr auto kLoad = kLoader;
+  static constexpr std::uint64_t kVersion = kNewest;
+};
+
+template <Type>
+struct ClassOf;
+template <>
+struct ClassOf<Type::bloom_filter> : OpaqueClass<sketches::BloomFilter, sketches::load_bloom, 4> {};
+template <>
+struct ClassOf<Type::cuckoo_filter>
+    : OpaqueClass<sketches::CuckooFilter, sketches::load_cuckoo, 4> {};
+template <>
+struct ClassOf<Type::count_min_sketch>
+    : OpaqueClass<sketches::CountMinSketch, sketches::load_sketch, 0> {};
+template <>
+struct ClassOf<Type::top_k> : OpaqueClass<sketches::TopK, sketches::load_top_k, 0> {};
+
+template <Type kOpaqueType>
+class OpaqueBody : public ClassOf<kOpaqueType> {
+ public:
+  using Value = typename ClassOf<kOpaqueType>::Value;
+  static constexpr Type kType = kOpaqueType;
+
+  static Value& of(const Body& body) { return *body.as<Value>(); }
+
+  // Of no use before another value is assigned to it.
+  static void create(Body& body) { body.set(Encoding::opaque, new Value()); }
+  static void destroy(Body body) { delete body.as<Value>(); }
+  static void copy(Body from, Body& to) { to.set(Encoding::opaque, new Value(of(from).copy())); }
+  static std::size_t memory_bytes(Body body, std::size_t /*samples*/ = kAllBlocks) {
+    return of(body).memory_bytes();
+  }
+  static std::size_t free_effort(Body body) { return of(body).page_count(); }
+};
+
+// Calls `fn` with the OpaqueBody of this opaque type. `fn` must compile for each of them.
+template <std::size_t kAt = 0, class Fn>
+decltype(auto) with_opaque(Type type, const Fn& fn) {
+  if constexpr (kAt + 1 < kOpaqueTypes.size())
+    if (type != kOpaqueTypes[kAt]) return with_opaque<kAt + 1>(type, fn);
+  CHECK(type == kOpaqueTypes[kAt]);
+  return fn(OpaqueBody<kOpaqueTypes[kAt]>());
+}
+
+using BloomBody = OpaqueBody<Type::bloom_filter>;
+using CuckooBody = OpaqueBody<Type::cuckoo_filter>;
+using SketchBody = OpaqueBody<Type::count_min_sketch>;
+using TopKBody = OpaqueBody<Type::top_k>;
+
+}  // namespace banyan::values

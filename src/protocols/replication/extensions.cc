@@ -1,0 +1,51 @@
+#include "protocols/replication/extensions.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "data/values/type.h"
+
+namespace banyan::replication {
+
+const std::vector<Extension>& all_extensions() {
+  static const std::vector<Extension> all = [] {
+    std::vector<Extension> found;
+    for (const values::Type type : values::kOpaqueTypes)
+      if (const Extension its = describe(type).capability; std::ranges::count(found, its) == 0)
+        found.push_back(its);
+    found.push_back(kStreamsOfRedis8);
+    return found;
+  }();
+  return all;
+}
+
+Unfit explain_lack_of(Extension extension) {
+  if (extension == kStreamsOfRedis8) {
+    const std::string streams =
+        "streams that have used XADD IDMP, XCFGSET or XNACK, which only Redis 8 and Banyan can "
+        "hold. Set 'rdb-format' to 'redis-7' or 'valkey' on the primary to replicate them without "
+        "that state";
+    return {streams, streams, "it cannot hold the streams of this server"};
+  }
+  std::vector<std::string_view> names, families;
+  for (const values::Type type : values::kOpaqueTypes) {
+    const values::TypeDescription its = describe(type);
+    if (its.capability != extension) continue;
+    names.emplace_back(its.name);
+    families.push_back(its.command.substr(0, its.command.find('.')));
+  }
+  const std::string types =
+      names.size() == 1
+          ? fmt::format("type {}", names.front())
+          : fmt::format("types {} or {}", fmt::join(names.begin(), names.end() - 1, ", "),
+                        names.back());
+  constexpr std::string_view kHolders = "which only replicas of Banyan can hold";
+  return {
+      fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", extension, types, kHolders),
+      fmt::format("{} ({}), {}", extension, fmt::join(families, ", "), kHolders),
+      fmt::format("it cannot hold {}", extension)};
+}
+
+}  // namespace banyan::replication

@@ -1,0 +1,27 @@
+// Extension: data that only some replicas can hold. It is named by the word that a replica of
+// Banyan announces for it with REPLCONF capa.
+//
+// Threads   None; constants and pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace banyan::replication {
+
+using Extension = std::string_view;
+
+inline constexpr Extension kStreamsOfRedis8 = "rdb-14";
+
+// Returns each extension once: those of the opaque types, and then kStreamsOfRedis8.
+const std::vector<Extension>& all_extensions();
+
+// Why a replica that lacks an extension is refused.
+struct Unfit {
+  std::string for_log, for_replica;  // both continue "this server has"
+  std::string reason;                // for the end of the link
+};
+Unfit explain_lack_of(Extension extension);
+
+}  // namespace banyan::replication
