@@ -8,7 +8,7 @@
 namespace banyan::replication {
 
 using namespace link;
-using State = ReplicaLink::State;
+using State = LinkState;
 
 namespace {
 void say_loading(Actions& out) {
@@ -127,13 +127,13 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
   trouble_.clear();
   broken_transfers_ = 0;
   if (std::exchange(lacks_feature_, false)) useless_pause_ = {};
-  hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
+  handshake_.set_hands_over(event.hands_over);
   if (!is_replacing_) start_attempt(now, "Connecting to the primary {}:{}.", out);
 }
 
 void ReplicaLink::become_primary(Actions& out) {
   if (state_ == State::none) return;
-  hand_over_ = HandOver::no;
+  handshake_.set_hands_over(false);
   leave(last_io_, out);
   if (position_)
     say(Level::notice,
@@ -154,7 +154,7 @@ void ReplicaLink::become_primary(Actions& out) {
 // ---- Attempts.
 
 void ReplicaLink::start_attempt(Instant now, Bytes headline, Actions& out) {
-  session_ = settings_;
+  handshake_.prepare(settings_);
   state_ = State::connecting;
   has_socket_ = true;
   last_io_ = now;
@@ -172,7 +172,7 @@ void ReplicaLink::leave(Instant now, Actions& out) {
   }
   if (has_socket_) out.emplace_back(Disconnect{});
   has_socket_ = false;
-  if (state_ == State::psync_sent && hand_over_ == HandOver::wanted) hand_over_ = HandOver::asked;
+  if (state_ == State::psync_sent) handshake_.on_unanswered();
   if (state_ == State::streaming) {
     say(Level::notice,
         fmt::format("The replication link to the primary {} is closed.", host_and_port(*primary_)),
@@ -227,7 +227,7 @@ void ReplicaLink::handle(const Connected&, Instant now, Actions& out) {
       fmt::format("Connected to the primary {}; starting the handshake.", host_and_port(*primary_)),
       out);
   state_ = State::ping_sent;
-  out.emplace_back(SendCommand{{"PING"}});
+  handshake_.begin(out);
 }
 
 void ReplicaLink::handle(const ConnectFailed& event, Instant now, Actions& out) {
@@ -303,14 +303,15 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
 // ---- Snapshots.
 
 void ReplicaLink::begin_snapshot(std::int64_t length, std::string mark, Actions& out) {
-  const char* where = session_.load_from_socket ? "loading it as it arrives" : "storing it on disk";
+  const char* where =
+      handshake_.session().load_from_socket ? "loading it as it arrives" : "storing it on disk";
   say(Level::notice,
       mark.empty()
           ? fmt::format("Receiving a snapshot of {} bytes from the primary, and {}.", length, where)
           : fmt::format("Receiving a streamed snapshot from the primary, and {}.", where),
       out);
   // A snapshot from a socket is loaded while it arrives.
-  if (session_.load_from_socket) say_loading(out);
+  if (handshake_.session().load_from_socket) say_loading(out);
   trouble_.on_accepted();
   ++snapshot_number_;
   snapshot_length_ = mark.empty() ? length : -1;
@@ -329,7 +330,7 @@ void ReplicaLink::handle(const SnapshotReceived& event, Instant now, Actions& ou
   if (state_ != State::receiving_snapshot || event.number != snapshot_number_) return;
   state_ = State::loading_snapshot;
   last_io_ = last_ack_ = now;
-  if (!session_.load_from_socket) say_loading(out);
+  if (!handshake_.session().load_from_socket) say_loading(out);
   out.emplace_back(LoadSnapshot{snapshot_number_});
 }
 
@@ -362,9 +363,9 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
   if (state_ != State::loading_snapshot || event.number != snapshot_number_) return;
   if (!event.error.empty()) {
     say(Level::warning,
-        fmt::format("Cannot load the snapshot of the primary {} from {}: {}",
-                    host_and_port(*primary_), session_.load_from_socket ? "socket" : "disk",
-                    printable(event.error)),
+        fmt::format(
+            "Cannot load the snapshot of the primary {} from {}: {}", host_and_port(*primary_),
+            handshake_.session().load_from_socket ? "socket" : "disk", printable(event.error)),
         out);
     load_error_ = printable(event.error);
     return retry_later(now, out);

@@ -28,170 +28,19 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
-#include <vector>
 
 #include "base/time.h"
+#include "protocols/replication/handshake.h"
 #include "protocols/replication/link_trouble.h"
 #include "protocols/replication/safekeeping.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
 
-namespace link {
-// ---- Events. Follow this primary, or (nullopt) become one. `own` counts only if we were a primary
-// until now: the log's id and offset, or nullopt if we have no data worth continuing from.
-// `hands_over`: the other node must first become a primary (PSYNC ... FAILOVER).
-struct TopologyChanged {
-  std::optional<Address> primary;
-  std::optional<Position> own;
-  bool hands_over = false;
-};
-struct Connected {};
-struct ConnectFailed {
-  std::string error;
-};
-struct Closed {
-  std::string error;  // empty: the primary closed in good order
-};
-struct ReplyLine {
-  std::string text;  // "" is the primary's keep-alive
-};
-struct LineTooLong {};
-struct SnapshotProgress {
-  std::int64_t bytes = 0;  // since the last such event
-};
-// The number is that of BeginSnapshot, so that late events of an abandoned snapshot are ignored.
-struct SnapshotReceived {
-  std::uint64_t number = 0;
-};
-struct SnapshotFailed {  // it could not be stored
-  std::uint64_t number = 0;
-  std::string error;
-  bool is_unknown = false;  // it has a type or a record that Banyan lacks
-};
-struct OldDataDropped {};  // no room for both: the old data goes before the new is complete
-// The snapshot is complete and checked, and the old data go to make room for it. It is now the only
-// copy, so its load is not given up for another primary.
-struct MakingRoom {
-  std::uint64_t number = 0;
-};
-struct SnapshotLoaded {
-  std::uint64_t number = 0;
-  std::string error;  // empty: complete and correct
-};
-struct StreamBytes {};  // something arrived in the stream, keep-alives included
-struct StreamApplied {
-  std::int64_t offset = 0;  // of the end of the last command or transaction that took effect
-};
-struct WriteFailed {
-  std::string what;
-  bool is_torn = false;     // a part of its transaction has taken effect
-  bool is_unknown = false;  // Banyan lacks its command, its option or its type
-};
-struct StreamFsynced {
-  std::int64_t offset = 0;
-};
-struct AckRequested {};  // REPLCONF GETACK in the stream
-struct PrimaryReady {};  // it accepts replicas now: do not wait for the next attempt
-using Event = std::variant<TopologyChanged, Connected, ConnectFailed, Closed, ReplyLine,
-                           LineTooLong, SnapshotProgress, SnapshotReceived, SnapshotFailed,
-                           OldDataDropped, MakingRoom, SnapshotLoaded, StreamBytes, StreamApplied,
-                           WriteFailed, StreamFsynced, AckRequested, PrimaryReady>;
-
-// ---- Actions.
-struct Connect {
-  Address primary;
-};
-struct Disconnect {};
-struct SendCommand {
-  std::vector<std::string> words;
-};
-struct SendNewline {};  // one "\n": we are alive, but busy loading
-struct SendAck {
-  std::int64_t offset = 0;
-  std::optional<std::int64_t> fsynced;  // sent as FACK
-};
-// A payload follows on the link: store it beside the present data. `position` is that of the new
-// data; nullopt if the primary does not tell it (SYNC). `mark` is empty if the length is known.
-struct BeginSnapshot {
-  std::uint64_t number = 0;
-  std::optional<Position> position;
-  std::int64_t length = 0;
-  std::string mark;
-};
-struct LoadSnapshot {
-  std::uint64_t number = 0;
-};
-struct AbortSnapshot {
-  std::uint64_t number = 0;
-};
-// Replace the data by the loaded ones, in one step. The log restarts empty at this position (with a
-// new id if nullopt), and our own replicas must reconnect.
-struct AdoptSnapshot {
-  std::optional<Position> position;
-};
-// The history has a new id: the log takes it, keeps the old one as its second id up to here, and
-// disconnects our own replicas so that they learn it.
-struct AdoptId {
-  std::string replid;
-};
-struct ResumeStream {
-  std::optional<Position> position;
-};
-struct BecomePrimary {
-  std::optional<Position> position;  // nullopt: the data is no primary's history; keep no second id
-};
-struct HandOverMoved {
-  HandOver to = HandOver::no;
-};
-// A snapshot will replace our data. The ends of the primary's histories (the present one, then
-// earlier ones) tell which part of our data it has.
-struct HistoryRefused {
-  std::vector<Position> theirs;
-};
-using Action = std::variant<LogLine, Connect, Disconnect, SendCommand, SendNewline, SendAck,
-                            BeginSnapshot, LoadSnapshot, AbortSnapshot, AdoptSnapshot, AdoptId,
-                            ResumeStream, BecomePrimary, HandOverMoved, HistoryRefused>;
-using Actions = std::vector<Action>;
-
-inline void say(Level level, std::string text, Actions& out) {
-  out.emplace_back(LogLine{level, std::move(text)});
-}
-}  // namespace link
-
 class ReplicaLink {
  public:
-  enum class State : std::uint8_t {
-    none,  // we are a primary
-    connect,
-    connecting,
-    ping_sent,
-    auth_sent,
-    port_sent,
-    ip_sent,
-    capa_sent,
-    version_sent,
-    psync_sent,
-    awaiting_snapshot,
-    receiving_snapshot,
-    loading_snapshot,
-    streaming,
-  };
-  struct Settings {
-    int listening_port = 6379;
-    std::string announce_ip{};  // empty: not sent
-    std::string user{}, password{};
-    std::string version{};  // REPLCONF version; empty: not sent
-    bool load_from_socket = false;
-    bool wants_file = false;  // does not offer to take a snapshot of unknown length
-    bool wants_compression = false;
-    std::uint64_t epoch_min = 0;  // of a voter (protocols/quorum_mode): follows no earlier leader,
-    bool acks_at_once = false, acks_disk = false;  // and confirms at once, or what its disk has
-    std::int64_t fetches_to = 0;   // a candidate: no snapshot of epoch_min may be shorter
-    std::string group{}, voter{};  // a voter takes no data of another group; its name, if an id
-    Duration timeout = 60s;
-  };
+  using State = LinkState;
+  using Settings = LinkSettings;
   static constexpr Duration kRetryPause = 1s;
   // Each snapshot costs the primary much. While they are of no use, the pause between them doubles.
   static constexpr Duration kUselessPauseMax = 30s;
@@ -257,16 +106,9 @@ class ReplicaLink {
   void leave(Instant now, link::Actions& out);
   void retry(Instant now, link::Actions& out, Bytes cause = {});
   void retry_later(Instant now, link::Actions& out, bool is_unknown = false, Bytes cause = {});
-  void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
-  void send_step(State step, Instant now, link::Actions& out) const;
-  void take_step(State step, link::Actions& out);
-  void on_psync_reply(const std::string& line, Instant now, link::Actions& out);
-  bool ends_hand_over(const std::string& line, Instant now, link::Actions& out);
-  bool is_outdated(Bytes replid, link::Actions& out) const;
-  void on_continue(const std::string& line, Instant now, link::Actions& out);
-  void on_full_resync(const std::string& line, Instant now, link::Actions& out);
-  bool accepts(const std::vector<Position>& theirs, bool is_ordered, Instant now,
-               link::Actions& out);
+  void resume(const std::string& replid, Instant now, link::Actions& out);
+  void expect_snapshot(const Handshake::Copy& offer, Instant now, link::Actions& out);
+  bool accepts(const Handshake::Copy& offer, Instant now, link::Actions& out);
   void on_snapshot_header(const std::string& line, Instant now, link::Actions& out);
   void begin_snapshot(std::int64_t length, std::string mark, link::Actions& out);
   void begin_streaming(Instant now, link::Actions& out);
@@ -275,7 +117,7 @@ class ReplicaLink {
   bool is_silent(Instant now) const { return now - last_io_ > settings_.timeout; }
 
   Settings settings_;
-  Settings session_;  // what this attempt was started with: its replies must be matched to it
+  Handshake handshake_;
   Safekeeping safekeeping_;
   State state_ = State::none;
   std::optional<Address> primary_;
@@ -290,7 +132,6 @@ class ReplicaLink {
   Duration useless_pause_{};
   Instant last_useless_{};
   bool has_socket_ = false;
-  HandOver hand_over_ = HandOver::no;  // never more than `asked`
   std::uint64_t snapshot_number_ = 0;
   std::int64_t snapshot_length_ = 0, snapshot_received_ = 0;
   Instant next_attempt_{}, last_io_{}, last_ack_{};  // a newline counts as one

@@ -3,7 +3,7 @@
 
 namespace banyan::replication {
 
-using State = ReplicaLink::State;
+using State = LinkState;
 
 const char* to_string(State state) {
   switch (state) {
