@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "programs/proxy/core/proxy.h"
+#include "programs/proxy/sessions/proxy.h"
 #include "resp/reply_cutter.h"
 #include "resp/reply_parser.h"
 #include "resp/request_parser.h"

@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "programs/proxy/core/proxy.h"
+#include "programs/proxy/sessions/proxy.h"
 #include "resp/request_writer.h"
 #include "sim/kernel/client.h"
 #include "sim/worlds/clients/client_groups.h"

@@ -13,10 +13,10 @@
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/proxy/command_line.h"
-#include "programs/proxy/core/proxy.h"
-#include "programs/proxy/core/status_pages.h"
 #include "programs/proxy/nutcracker_service.h"
 #include "programs/proxy/operation_options.h"
+#include "programs/proxy/sessions/proxy.h"
+#include "programs/proxy/sessions/status_pages.h"
 #include "programs/proxy/succession.h"
 #include "programs/proxy/tls.h"
 

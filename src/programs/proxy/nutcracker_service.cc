@@ -12,9 +12,9 @@
 #include "os/daemon.h"
 #include "os/log_level.h"
 #include "programs/proxy/command_line.h"
-#include "programs/proxy/core/statistics_port.h"
-#include "programs/proxy/core/status_pages.h"
 #include "programs/proxy/nutcracker_options.h"
+#include "programs/proxy/sessions/statistics_port.h"
+#include "programs/proxy/sessions/status_pages.h"
 #include "programs/proxy/succession.h"
 #include "proxy_settings/nutcracker_file.h"
 

@@ -22,7 +22,7 @@
 
 #include "net/kernel_env.h"
 #include "os/message_socket.h"
-#include "programs/proxy/core/proxy.h"
+#include "programs/proxy/sessions/proxy.h"
 
 namespace banyan::proxy {
 

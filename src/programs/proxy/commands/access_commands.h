@@ -1,0 +1,22 @@
+// HELLO, AUTH, SELECT and RESET: the commands that determine which server connections a client
+// uses.
+//
+// Invariants   These commands start only when the client has no pending replies.
+// Threads      Only the worker's thread calls these functions.
+// Failure      If a server refuses the new access, the client gets the error and keeps its access.
+#pragma once
+
+#include "programs/proxy/commands/call.h"
+
+namespace banyan::proxy {
+
+void run_auth(const Call& call);
+void run_hello(const Call& call);
+void run_reset(const Call& call);
+void run_select(const Call& call);
+
+// Moves the client to `access` and replies with `encoded`. A server is asked first if the access
+// has not been used before, or if `is_login` says that a password has to be checked.
+void change_access(Client& client, const Access& access, Bytes encoded, bool is_login);
+
+}  // namespace banyan::proxy

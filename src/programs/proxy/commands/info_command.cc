@@ -1,0 +1,83 @@
+#include "programs/proxy/commands/info_command.h"
+
+#include <fmt/core.h>
+
+#include <set>
+
+#include "base/version.h"
+#include "programs/proxy/commands/ask_workers.h"
+#include "programs/proxy/core/metrics_page.h"
+
+namespace banyan::proxy {
+namespace {
+
+// During a reload, a worker's pool may have other servers than `pool`. Its counters are then left
+// out.
+PoolCounters traffic_of(WorkerContext& worker, const Pool& pool) {
+  const std::size_t servers = server_names(pool).size();
+  PoolCounters sum{.servers = std::vector<client::Traffic>(servers)};
+  for (const auto& each : worker.contents().pools())
+    if (each->pool().name == pool.name && server_names(each->pool()).size() == servers)
+      each->add_counters(sum);
+  return sum;
+}
+
+}  // namespace
+
+// Sections that are unknown or were not requested are left out. Client libraries look for
+// `loading:0` and the version.
+void run_info(const Call& call) {
+  const Common& common = call.client.worker().common();
+  std::set<std::string> wanted;
+  for (const Bytes word : call.words().subspan(1)) wanted.insert(lower(word));
+  if (wanted.empty() || wanted.contains("all") || wanted.contains("default") ||
+      wanted.contains("everything"))
+    wanted = {"server",  "clients", "persistence", "stats", "replication",
+              "cluster", "servers", "latency",     "links"};
+  const std::string server = fmt::format(
+      "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
+      "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
+      "proxy_draining:{:d}\r\nproxy_options_digest:{}\r\n",
+      kRedisVersion, kBanyanVersion, common.env.process_id(), common.run_id,
+      (call.client.worker().loop().now() - common.started) / 1s,
+      call.client.login().pool().pool().name, common.workers.size(),
+      call.client.worker().is_draining(), common.operation.options_digest);
+  const std::string links =
+      wanted.contains("links") ? call.client.login().pool().link_errors() : "";
+  PendingReply& pending = call.client.replies().begin();
+  struct Part {
+    std::size_t clients = 0;
+    PoolCounters traffic = {};
+  };
+  const auto pool = std::make_shared<const Pool>(call.client.login().pool().pool());
+  ask_workers<Part>(
+      call.client.worker(),
+      [pool](WorkerContext& worker) {
+        return Part{worker.contents().count_clients(), traffic_of(worker, *pool)};
+      },
+      [&pending, pool, server, links, wanted,
+       protocol = call.protocol()](const std::vector<Part>& parts) {
+        std::size_t clients = 0;
+        PoolCounters traffic = parts[0].traffic;
+        for (const Part& part : parts) {
+          clients += part.clients;
+          if (&part != &parts[0]) traffic += part.traffic;
+        }
+        std::vector<InfoSection> sections = {
+            {"Server", server},
+            {"Clients", fmt::format("connected_clients:{}\r\n", clients)},
+            {"Persistence", "loading:0\r\n"},
+            {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
+            {"Cluster", "cluster_enabled:0\r\n"}};
+        for (InfoSection& section : info_sections(*pool, traffic))
+          sections.push_back(std::move(section));
+        if (!links.empty()) sections.push_back({"Links", links});
+        std::string text;
+        for (const auto& [name, content] : sections)
+          if (wanted.contains(lower(name)))
+            text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", name, content);
+        pending.on_reply(encode_text(text, protocol));
+      });
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,118 @@
+#include "programs/proxy/sessions/session_handover.h"
+
+#include "base/number.h"
+#include "resp/request_writer.h"
+
+namespace banyan::proxy {
+namespace {
+
+constexpr std::size_t kMovableBytes = 128 * 1024;  // the most input that a waiting session holds
+constexpr std::size_t kFactWords = 13;  // the words that precede the channels and CLIENT commands
+constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with a digit for its Way
+
+std::int64_t read_number(Bytes word) { return parse_int(word).value_or(0); }
+
+std::string write_marked(char mark, const client::Words& command) {
+  std::string word(1, mark);
+  resp::append_command(word, std::vector<Bytes>(command.begin(), command.end()));
+  return word;
+}
+
+client::Words read_marked(Bytes word) {
+  std::vector<Bytes> command;
+  resp::RequestParser parser;
+  (void)parser.parse(word.substr(1), {.authenticated = true}, command);
+  return {command.begin(), command.end()};
+}
+
+Access read_access(Words words, std::uint64_t id) {
+  Access access = {.protocol = static_cast<int>(read_number(words[6])),
+                   .database = read_number(words[7]),
+                   .user = std::string(words[8]),
+                   .password = std::string(words[9])};
+  for (const Bytes word : words.subspan(kFactWords))
+    if (word[0] == kTracking) {
+      access.tracking.push_back(read_marked(word));
+      access.tracker = id;
+    } else if (word[0] == kDurability) {
+      access.durability = read_marked(word);
+      access.writer = id;
+    }
+  return access;
+}
+
+// This process may have read another file of users than its predecessor.
+bool may_subscribe(const Login& login, Channels::Way way, Bytes name) {
+  const users::User* const user = login.guard() != nullptr ? login.guard()->user() : nullptr;
+  return user == nullptr || user->rights().allows_channel(name, way == Channels::Way::pattern);
+}
+
+}  // namespace
+
+// A transaction must end in the process in which it began, and only this process can decrypt its
+// TLS connections.
+bool may_move(Client& client) {
+  const Connection& connection = client.connection();
+  return client.transaction().is_idle() && !connection.is_ending() && !connection.is_evicted() &&
+         client.input().held().size() <= kMovableBytes && !connection.stream().is_encrypted();
+}
+
+bool may_leave(Client& client) {
+  return client.connection().is_open() && client.replies().is_empty() &&
+         client.connection().unsent() == 0 && may_move(client);
+}
+
+std::string describe_for_successor(Client& client) {
+  const ClientFacts& facts = client.connection().facts();
+  const Login& login = client.login();
+  const Access& access = login.access();
+  std::vector<std::string> words = {
+      login.pool().pool().name,
+      std::to_string(facts.id),
+      std::to_string((client.worker().loop().now() - facts.since) / 1ms),
+      facts.name,
+      facts.library,
+      facts.library_version,
+      std::to_string(access.protocol),
+      std::to_string(access.database),
+      access.user,
+      access.password,
+      std::string(login.is_logged_in() ? "1" : "0") +
+          std::to_string(static_cast<int>(client.replies().mode())),
+      std::string(login.user()),
+      client.input().held().all()};
+  for (const auto& [way, name] : client.channels())
+    words.push_back(std::to_string(static_cast<int>(way)) + name);
+  for (const client::Words& command : access.tracking)
+    words.push_back(write_marked(kTracking, command));
+  if (access.writer != 0) words.push_back(write_marked(kDurability, access.durability));
+  std::string out;
+  resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
+  return out;
+}
+
+void resume_from_predecessor(Client& client, Words words) {
+  if (words.size() < kFactWords) return client.close();
+  ClientFacts& facts = client.connection().facts();
+  facts.since -= read_number(words[2]) * 1ms;
+  facts.name = words[3];
+  facts.library = words[4];
+  facts.library_version = words[5];
+  client.replies().set_mode(static_cast<ReplyMode>(read_number(words[10].substr(1))));
+  client.input().hold(words[12]);
+  client.replies().note_write_answered();  // the client may have written just before it moved
+  Access access = read_access(words, facts.id);
+  access.pin = client.login().pool().pool().pin_of(words[11]);
+  client.enter(access);
+  if (client.login().access().is_tracking()) client.tracking().on_forgotten();
+  if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
+  for (const Bytes word : words.subspan(kFactWords)) {
+    if (word[0] == kTracking || word[0] == kDurability) continue;
+    const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
+    if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
+    client.subscriptions().add({way, std::string(word.substr(1))});
+  }
+  if (!client.input().held().empty()) client.connection().schedule();
+}
+
+}  // namespace banyan::proxy
