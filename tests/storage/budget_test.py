@@ -237,9 +237,9 @@ def test_a_slow_snapshot_and_a_slow_rewrite_stay_within_the_budget(nodes: Nodes)
     assert node.restart().call("DEBUG", "DIGEST") == digest
 
 
-def move_slot(source: Node, target: Node) -> None:
-    slot = cluster.slot_of("b")
-    source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", cluster.my_id(target))
+def move_slot(source: Node, target: Node, tags: str = "b") -> None:
+    ranges = [cluster.slot_of(tag) for tag in tags for _ in range(2)]
+    source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *ranges, "NODE", cluster.my_id(target))
 
 
 def last_move(node: Node) -> dict[bytes, bytes]:
@@ -250,9 +250,11 @@ def last_move(node: Node) -> dict[bytes, bytes]:
 def test_a_slot_move_under_overwrites_stays_within_the_budget(nodes: Nodes):
     (source, target), _ = cluster.make_cluster(nodes, 2, 0, cluster_node_timeout=60_000, **PLAIN)
     write(source, tag="{b}")
+    # An overwrite saves its key at once. These keys are left, so the move outlasts the writer.
+    run_all(source, [("SET", f"{{c}}{number}", 1) for number in range(20_000)])
     with staying_within(confine(source), source, target):
         source.call("CONFIG", "SET", "rdb-key-save-delay", 10_000)
-        move_slot(source, target)
+        move_slot(source, target, "bc")
         write(source, tag="{b}")
         digest = source.call("DEBUG", "DIGEST")
         source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
