@@ -21,7 +21,7 @@ void expect_the_same_data(Scene& s) {
   s.expect(digest_of(find_server(s.stage.world(), s.node)->keyspace()) ==
                digest_of(find_server(s.stage.world(), s.replica)->keyspace()),
            "a replica is in step with its primary and holds other data");
-  s.expect(find_server(s.stage.world(), s.node)->replication().counters().full == 1,
+  s.expect(find_server(s.stage.world(), s.node)->replication().downstream().counters().full == 1,
            "a replica could not follow the stream, and got a new snapshot");
 }
 
@@ -56,24 +56,33 @@ void the_log_has_the_order_of_the_writes(Scene& s) {
   expect_the_same_data(s);
 }
 
-// Transactions raise two counters, which a client of the replica must always find equal.
+// Transactions raise several counters, which the clients of the replica must always find equal.
+// There are enough of both to be spread over the shares of a run and over the workers.
 void a_run_is_applied_whole(Scene& s) {
-  RespClient &writer = s.client(), &onlooker = s.client_of(s.replica);
+  RespClient& writer = s.client();
+  RespClient::Words read_all = {"MGET"};
+  Pipeline raise_all = {{"MULTI"}};
+  for (int counter = 0; counter < 8; ++counter) {
+    read_all.push_back("counter" + std::to_string(counter));
+    raise_all.push_back({"INCR", read_all.back()});
+  }
+  raise_all.push_back({"EXEC"});
   const auto is_done = std::make_shared<bool>(false);
-  s.stage.act([&s, &onlooker, is_done] {
-    while (!*is_done && !s.stage.is_over()) {
-      const resp::Value both = onlooker.call({"MGET", "left", "right"});
-      s.expect(both.items.size() != 2 || both.items[0].text == both.items[1].text,
-               "a client of the replica sees half a transaction");
-      s.stage.pause(draw_exponential(s.rng, 200us));
-    }
-  });
+  for (int count = 0; count < 4; ++count)
+    s.stage.act([&s, &onlooker = s.client_of(s.replica), read_all, is_done] {
+      while (!*is_done && !s.stage.is_over()) {
+        const std::vector<resp::Value> all = onlooker.call(read_all).items;
+        s.expect(
+            std::ranges::adjacent_find(all, std::not_equal_to(), &resp::Value::text) == all.end(),
+            "a client of the replica sees a part of a transaction");
+        s.stage.pause(draw_exponential(s.rng, 200us));
+      }
+    });
   for (int round = 0; round < 3 && !has_applied_a_run(s); ++round) {
     Pipeline pipeline;
     for (int i = 0; i < 600; ++i) {
       pipeline.push_back({"APPEND", "key" + std::to_string(s.rng.below(40)), std::to_string(i)});
-      if (s.rng.chance(0.1))
-        pipeline.insert(pipeline.end(), {{"MULTI"}, {"INCR", "left"}, {"INCR", "right"}, {"EXEC"}});
+      if (s.rng.chance(0.02)) pipeline.insert(pipeline.end(), raise_all.begin(), raise_all.end());
     }
     s.stage.world().pause(s.replica, 5s);
     static_cast<void>(writer.reply(writer.ask_all(pipeline)));
