@@ -23,7 +23,6 @@ Dispatcher::Dispatcher(Shared& shared, Host& host, unsigned worker, std::uint64_
     : shared_(shared),
       host_(host),
       worker_(worker),
-      answers_busy_(answers_busy),
       batch_(shared.registry, shared.keyspace, worker),
       holds_(shared, batch_, worker),
       runner_(shared, host, worker, seed),
@@ -32,13 +31,15 @@ Dispatcher::Dispatcher(Shared& shared, Host& host, unsigned worker, std::uint64_
       invalidations_(shared, message_delivery_, runner_.context()),
       scripts_(std::make_unique<Scripts>(shared, host, runner_, message_delivery_, invalidations_,
                                          worker)),
-      transactions_(shared, runner_, message_delivery_, invalidations_) {
+      transactions_(shared, runner_, message_delivery_, invalidations_),
+      judge_(*this, shared, host, batch_, runner_.context(), *scripts_, transactions_, worker,
+             answers_busy) {
   if (!answers_busy) {
     CHECK(shared.deliveries.size() == worker);
     shared.deliveries.push_back(&message_delivery_);
   }
   context().effect_log = this;
-  context().observer = this;
+  context().observer = &key_changes_;
   context().interest = &shared.interest.count();
 }
 
@@ -66,7 +67,7 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
     }
   } ending{*this};
   context().may_wait = session.kind == SessionKind::normal;
-  has_lease_ = !shared_.routes.is_on() || shared_.routes.has_lease(host_.host_loop().now());
+  if (shared_.routes.is_on()) judge_.look_at_routes(host_.host_loop().now());
   const std::size_t enough =
       output.size() + (session.authenticated ? kOutputAtOnce : kUnauthenticatedOutputAtOnce);
   bool more = true;
@@ -149,14 +150,9 @@ Hold Dispatcher::read(const Session& session, const Request& request) {
 }
 
 // What became of it. If it waits or needs_main, nothing has happened yet.
-Dispatcher::Verdict Dispatcher::run_one(Session& session, const Request& request, Bytes input,
-                                        resp::Output& output) {
-  const bool is_admitted =
-      request.is_plain && !answers_busy_ && session.authenticated && session.state == nullptr &&
-      session.reply_mode == ReplyMode::on && !shared_.policy.restricted && !lease_is_over_ &&
-      (!shared_.routes.is_on() || is_at_hand(session, request)) &&
-      (!session.is_limited() || has_rights(session, request.found, batch_.keys(request)));
-  if (!is_admitted || lacks_memory(request.found.spec->flags)) [[unlikely]] {
+Verdict Dispatcher::run_one(Session& session, const Request& request, Bytes input,
+                            resp::Output& output) {
+  if (!judge_.is_plainly_admitted(session, request)) [[unlikely]] {
     group_.end(session);
     return run_with_care(session, request, input, output);
   }
@@ -169,16 +165,16 @@ Dispatcher::Verdict Dispatcher::run_one(Session& session, const Request& request
   return Verdict::runs;
 }
 
-Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& request, Bytes input,
-                                              resp::Output& output) {
-  Result<Verdict> verdict = judge(session, request);
+Verdict Dispatcher::run_with_care(Session& session, const Request& request, Bytes input,
+                                  resp::Output& output) {
+  Result<Verdict> verdict = judge_.judge(session, request);
   Hold hold = Hold::nothing;
   if (verdict == Verdict::runs) {
     hold = hold_for(session, request);
     // On the way to being alone all may have changed; from here on nothing does.
-    if (hold == Hold::alone) verdict = judge(session, request);
+    if (hold == Hold::alone) verdict = judge_.judge(session, request);
     if (verdict == Verdict::runs)
-      if (Result<> is_here = judge_moving(session, request); !is_here)
+      if (Result<> is_here = judge_.judge_moving(session, request); !is_here)
         verdict = std::unexpected(std::move(is_here).error());
     if (verdict != Verdict::runs) holds_.release(hold);
   }
@@ -193,13 +189,13 @@ Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& r
     reject(session, request, verdict.error(), output);
   } else if (*verdict == Verdict::queued) {
     Transactions::queue(state_of(session), request.found, batch_.words(request),
-                        spec_of(request).flags, context().apart);
+                        judge_.spec_of(request).flags, context().apart);
     resp::ReplyWriter(output, session.protocol).simple("QUEUED");
   } else {
     const ClientState* state = find_state(session);
     if (state != nullptr && state->guard != nullptr) [[unlikely]] {
       resp::Output reply;
-      begin_guarded(session, spec_of(request));
+      begin_guarded(session, judge_.spec_of(request));
       (void)perform(session, request, hold, input, reply);
       if (!is_reply_deferred_ && !scripts_->must_restart())
         is_reply_deferred_ = !pass_reply(session, reply.text(), output);
@@ -247,7 +243,7 @@ void Dispatcher::reject(Session& session, const Request& request, const Error& e
     holds_.release(hold);
   }
   // A client that is redirected must see where to go.
-  const bool redirects = std::exchange(is_redirected_, false) || names_primary(error);
+  const bool redirects = judge_.take_redirected() || names_primary(error);
   const Error answer = ends_transaction && !redirects ? execabort(error) : error;
   runner_.count_error(answer);
   resp::ReplyWriter(output, session.protocol).error(answer);
@@ -383,7 +379,7 @@ Result<> Dispatcher::apply(Session& session, const Request& request, resp::Outpu
     return fail(
         "only replicated commands are allowed in a replication stream or an append-only file");
   // A replica may evict keys by itself, but obeys in any case.
-  if (lacks_memory(request.found.spec->flags) && !in_block_)
+  if (judge_.lacks_memory(request.found.spec->flags) && !in_block_)
     (void)shared_.memory_limit->make_room(*this);
   session.last_command = request.found.spec->name;
   if (shared_.other_nodes != nullptr && session.kind == SessionKind::primary &&

@@ -1,7 +1,8 @@
 // Dispatcher: runs the commands of one worker's clients: parses a batch, finds and prefetches its
 // keys, then runs the commands in order, each under the locks of its keys, and logs their effects.
-// This header says what it does. Its parts say how: Batch, Holds, Runner, Transactions,
-// WaitingClients, MessageDelivery. The rules R1 to R3 and R7 in docs/ARCHITECTURE.md apply.
+// This header says what it does. Its parts say how: Batch, Judge, Holds, Runner, Transactions,
+// WaitingClients, KeyChanges, MessageDelivery. The rules R1 to R3 and R7 in docs/ARCHITECTURE.md
+// apply.
 //
 // Vocabulary   A *batch* is the part of one read that is run at once. *Blocked*: the client must
 //              wait (WAIT, CLIENT PAUSE); its further input stays unparsed. A command's *hold* is
@@ -21,6 +22,8 @@
 #include "dispatch/batch.h"
 #include "dispatch/hold.h"
 #include "dispatch/invalidations.h"
+#include "dispatch/judge.h"
+#include "dispatch/key_changes.h"
 #include "dispatch/message_delivery.h"
 #include "dispatch/runner.h"
 #include "dispatch/tool_traffic.h"
@@ -30,7 +33,7 @@
 
 namespace banyan::dispatch {
 
-class Dispatcher final : public commands::EffectLog, private commands::ChangeObserver {
+class Dispatcher final : public commands::EffectLog {
  public:
   // `answers_busy`: while a script keeps the node busy, and only what is allowed then.
   Dispatcher(Shared& shared, Host& host, unsigned worker, std::uint64_t seed,
@@ -141,8 +144,6 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
     fn();
     let_go(hold);
   }
-  // All databases are about to be replaced by these. Within change_alone().
-  void announce(std::span<const std::shared_ptr<store::TableSet>> content);
   // One entry of the log, or a part of the transaction's; then context().effects begin anew.
   void log_effects(unsigned database);
   void drop_expired(unsigned database, std::span<const std::string> keys) override;
@@ -165,40 +166,20 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   WorkerStats& stats() { return runner_.stats(); }
   const WorkerStats& stats() const { return runner_.stats(); }
   ToolTraffic& tool_traffic() { return tool_traffic_; }
-  MemoryAllowance& memory() { return memory_; }
+  MemoryAllowance& memory() { return judge_.memory(); }
+  KeyChanges& key_changes() { return key_changes_; }
   unsigned worker() const { return worker_; }
   // Of all commands until the next call.
   void set_time(UnixMs unix_now, Instant now) {
     context().now = unix_now;
-    lease_is_over_ = shared_.policy.lease.is_over(now);
-    has_led_ |= !lease_is_over_;
+    judge_.look_at_lease(now);
+    has_led_ |= !judge_.is_lease_over();
   }
   // Whether commands since the last call may have written as those of the primary.
   bool take_led() { return std::exchange(has_led_, false); }
 
  private:
-  // What is to become of a command: it runs, is queued in a transaction, waits for the end of a
-  // pause, needs the main worker, or its client is gone. An error: it is refused.
-  enum class Verdict : std::uint8_t { runs, queued, waits, needs_main, gone };
-  Result<Verdict> judge(commands::Session& session, const Request& request);
   Result<> apply(commands::Session& session, const Request& request, resp::Output& scratch);
-  // Whether the command may have to wait for memory, or to do without.
-  bool lacks_memory(commands::Flag flags) const {
-    return memory_.is_limited() && has(flags, commands::Flag::deny_oom) && memory_.is_spent();
-  }
-  // With the flags of its script, if it runs one.
-  const commands::CommandSpec& spec_of(const Request& request);
-  Result<> judge_urgent(const commands::Session& session, const Request& request) const;
-  Result<> judge_memory(const commands::Session& session, commands::Flag flags, bool is_queued);
-  Result<> judge_moving(const commands::Session& session, const Request& request);
-  Result<> redirect(Result<> judged);
-  Routes::Question question_of(const commands::Session& session, const Request& request);
-  // In a cluster: the command needs no further question.
-  bool is_at_hand(const commands::Session& session, const Request& request) const {
-    if (session.is_asking || request.key_count > 1) return false;
-    return request.key_count == 0 ||
-           (has_lease_ && shared_.routes.is_at_hand(batch_.keys(request).front().table));
-  }
   void look_at_clock() { set_time(host_.host_loop().unix_ms(), host_.host_loop().now()); }
   Hold be_alone();
   Hold hold_for(const commands::Session& session, const Request& request);
@@ -222,15 +203,9 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   void settle(commands::Session& session, const Request& request, Hold hold);
   void let_go(Hold hold);
 
-  // ChangeObserver (key_events.cc)
-  void on_fields(unsigned database, Bytes key, Bytes event, std::span<const Bytes> fields) override;
-  void on_change(unsigned database, Bytes key, commands::EventKind kind, Bytes event) override;
-  void on_replace(unsigned database, const store::TableSet* by) override;
-
   Shared& shared_;
   Host& host_;
   unsigned worker_;
-  const bool answers_busy_;
   Batch batch_;
   Holds holds_;
   Runner runner_;
@@ -240,14 +215,13 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   Invalidations invalidations_;
   std::unique_ptr<Scripts> scripts_;
   Transactions transactions_;
-  MemoryAllowance memory_;
+  Judge judge_;
+  KeyChanges key_changes_{shared_, runner_, message_delivery_, waiting_, invalidations_};
   const commands::Session* running_session_ = nullptr;
   const Request* running_ = nullptr;  // of batch_
   bool is_reply_deferred_ = false;
-  bool lease_is_over_ = false, has_led_ = false;
-  bool has_lease_ = true;       // Routes', when run() began
-  bool is_redirected_ = false;  // what was judged last: Routes refused it
-  bool in_block_ = false;       // of a link: what is applied is a part of something larger
+  bool has_led_ = false;
+  bool in_block_ = false;  // of a link: what is applied is a part of something larger
   ToolTraffic tool_traffic_{shared_.registry, runner_.stats(), runner_.context().counters};
 };
 

@@ -26,7 +26,7 @@ Result<> try_own_slot(const Routes& routes, commands::Flag flags, Instant now) {
   return routes.must_wait(question) ? Result<>() : routes.judge(question);
 }
 
-// Applies the checks in the same order as Dispatcher::judge().
+// Applies the checks in the same order as Judge::judge().
 Result<> try_admission(const Shared& shared, const commands::CommandSpec& spec, Instant now) {
   const Policy& policy = shared.policy;
   const commands::Session client{.authenticated = true, .reads_replica = true};

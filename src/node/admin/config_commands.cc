@@ -91,7 +91,7 @@ Result<> reset_statistics(Call& call) {
   node.eviction().reset_statistics();
   node.defragmentation().reset_statistics();
   node.snapshots().stats().saves = 0;
-  node.replication().counters() = {};
+  node.replication().downstream().counters() = {};
   call.reply.ok();
   return {};
 }

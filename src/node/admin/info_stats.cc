@@ -119,7 +119,7 @@ std::string traffic_lines(Node& node, const NodeTotals& totals) {
 }
 
 std::string keys_lines(Node& node, const NodeTotals& totals) {
-  const SyncCounters& syncs = node.replication().counters();
+  const SyncCounters& syncs = node.replication().downstream().counters();
   const Eviction::Exceeded exceeded =
       node.eviction().exceeded(node.env().main_loop().precise_now());
   return fmt::format(

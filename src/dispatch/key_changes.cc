@@ -1,8 +1,6 @@
-// The consequences of a change of a key: events for subscribers, and notes to clients that watch
-// the key or wait for it.
-#include <fmt/core.h>
+#include "dispatch/key_changes.h"
 
-#include "dispatch/dispatcher.h"
+#include <fmt/core.h>
 
 namespace banyan::dispatch {
 
@@ -67,7 +65,7 @@ void tell_subscribers(MessageDelivery& delivery, config::KeyEvents wanted, unsig
 
 }  // namespace
 
-void Dispatcher::on_change(unsigned database, Bytes text, EventKind kind, Bytes event) {
+void KeyChanges::on_change(unsigned database, Bytes text, EventKind kind, Bytes event) {
   if (kind != EventKind::none && shared_.key_events.has(class_of(kind)) && !shared_.policy.loading)
     tell_subscribers(message_delivery_, shared_.key_events, database, text, event);
   if (kind == EventKind::key_miss || kind == EventKind::overwritten ||
@@ -85,7 +83,7 @@ void Dispatcher::on_change(unsigned database, Bytes text, EventKind kind, Bytes 
 }
 
 // A name is written as its length, a colon and its bytes, because it may contain any separator.
-void Dispatcher::on_fields(unsigned database, Bytes key, Bytes event,
+void KeyChanges::on_fields(unsigned database, Bytes key, Bytes event,
                            std::span<const Bytes> fields) {
   const config::KeyEvents wanted = shared_.key_events;
   if (fields.empty() || !wanted.has(KeyEvent::hash) || shared_.policy.loading) return;
@@ -107,12 +105,12 @@ void Dispatcher::on_fields(unsigned database, Bytes key, Bytes event,
     publish("subkeyspaceevent", fmt::format("{}|{}", event, key), list);
 }
 
-void Dispatcher::announce(std::span<const std::shared_ptr<store::TableSet>> content) {
+void KeyChanges::announce(std::span<const std::shared_ptr<store::TableSet>> content) {
   for (unsigned database = 0; database < content.size(); ++database)
     on_replace(database, content[database].get());
 }
 
-void Dispatcher::on_replace(unsigned database, const store::TableSet* by) {
+void KeyChanges::on_replace(unsigned database, const store::TableSet* by) {
   waiting_.note_replaced(database, by);
   invalidations_.on_replace();
   if (shared_.other_nodes != nullptr) shared_.other_nodes->on_replaced_data();

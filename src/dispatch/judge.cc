@@ -1,11 +1,10 @@
-// The checks that Dispatcher applies to a command before it runs.
+#include "dispatch/judge.h"
+
 #include <algorithm>
 
 #include "dispatch/admission.h"
-#include "dispatch/dispatcher.h"
 #include "dispatch/guarded_commands.h"
 #include "dispatch/moved_keys.h"
-#include "dispatch/rights.h"
 #include "dispatch/scripts.h"
 
 namespace banyan::dispatch {
@@ -15,13 +14,13 @@ using commands::Flag;
 using commands::has;
 using commands::Session;
 
-Result<> Dispatcher::redirect(Result<> judged) {
+Result<> Judge::redirect(Result<> judged) {
   is_redirected_ = !judged;
   return judged;
 }
 
 // Describes a command for routing in a cluster. For EXEC, the result covers all queued commands.
-Routes::Question Dispatcher::question_of(const Session& session, const Request& request) {
+Routes::Question Judge::question_of(const Session& session, const Request& request) {
   Routes::Question question{.keys = batch_.keys(request),
                             .flags = spec_of(request).flags,
                             .asks = session.is_asking,
@@ -37,10 +36,8 @@ Routes::Question Dispatcher::question_of(const Session& session, const Request& 
   return question;
 }
 
-// Applies all checks to a command before it runs. If the caller already holds the locks that the
-// command needs, the result stays valid until the command has finished. service.cc repeats the
-// checks that are the same for all clients.
-Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& request) {
+// service.cc repeats the checks that are the same for all clients.
+Result<Verdict> Judge::judge(Session& session, const Request& request) {
   if (session.close_asap) return Verdict::gone;
   is_redirected_ = false;
   TRY_DO(admit(session, request.found, batch_.words(request)));
@@ -79,14 +76,14 @@ Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& r
   return has(flags, Flag::main_worker) && worker_ != 0 ? Verdict::needs_main : Verdict::runs;
 }
 
-const CommandSpec& Dispatcher::spec_of(const Request& request) {
+const CommandSpec& Judge::spec_of(const Request& request) {
   if (!Scripts::is_call(*request.found.spec)) return *request.found.spec;
-  return scripts_->spec_of(request.found, batch_.words(request));
+  return scripts_.spec_of(request.found, batch_.words(request));
 }
 
 // While a script is busy, only commands that need no locks may run, because the script holds its
 // locks and is in the middle of its work.
-Result<> Dispatcher::judge_urgent(const Session& session, const Request& request) const {
+Result<> Judge::judge_urgent(const Session& session, const Request& request) const {
   const Flag flags = request.found.spec->flags;
   const ClientState* state = find_state(session);
   const bool is_in_transaction = state != nullptr && state->transaction.open;
@@ -101,25 +98,23 @@ Result<> Dispatcher::judge_urgent(const Session& session, const Request& request
 
 // A queued command takes memory, whatever it does. A script is allowed to start when memory is
 // full, and is stopped at its first write.
-Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_queued) {
-  scripts_->set_memory_full(false);
+Result<> Judge::judge_memory(const Session& session, Flag flags, bool is_queued) {
+  scripts_.set_memory_full(false);
   const bool needs_memory = is_queued || has(flags, Flag::deny_oom);
   if (session.imports_slots && needs_memory && shared_.memory_limit != nullptr)
-    TRY_DO(shared_.memory_limit->admit_import(*this));
+    TRY_DO(shared_.memory_limit->admit_import(dispatcher_));
   if (!lacks_memory(needs_memory || has(flags, Flag::may_replicate) ? Flag::deny_oom : flags))
     return {};
-  if (shared_.memory_limit->make_room(*this)) return {};
+  if (shared_.memory_limit->make_room(dispatcher_)) return {};
   if (needs_memory && session.is_client()) return fail(Errc::oom);
-  scripts_->set_memory_full(true);
+  scripts_.set_memory_full(true);
   return {};
 }
 
-// Checks on which node the command's keys are while their slot is migrating. The caller holds the
-// locks of these keys.
-Result<> Dispatcher::judge_moving(const Session& session, const Request& request) {
+Result<> Judge::judge_moving(const Session& session, const Request& request) {
   if (!shared_.routes.is_on()) return {};
-  return redirect(judge_moved_keys(shared_, question_of(session, request), session.database,
-                                   runner_.context().now));
+  return redirect(
+      judge_moved_keys(shared_, question_of(session, request), session.database, context_.now));
 }
 
 }  // namespace banyan::dispatch
