@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "commands/syntax.h"
 #include "node/clients/client_handlers.h"
 #include "node/clients/pause.h"
 #include "node/families.h"
@@ -310,29 +311,13 @@ constexpr CommandSpec kTable[] = {
 };
 static_assert(valid(kTable));
 
-// The syntax for help texts: without the names of blocks and the types of values.
-std::string plain(std::string_view syntax) {
-  std::string out;
-  for (std::size_t at = 0; at < syntax.size(); ++at) {
-    if (syntax[at] != ':') {
-      out += syntax[at];
-    } else if (at + 1 < syntax.size() && syntax[at + 1] == ' ') {
-      out.erase(out.find_last_of("[<") + 1);
-      ++at;
-    } else {
-      at = std::min(syntax.find_first_of(" ]>", at), syntax.size()) - 1;
-    }
-  }
-  return out;
-}
-
 Result<> client_help(Call& call) {
   call.reply.array(2 * std::size(kSubcommands) + 1);
   call.reply.simple("CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
   for (const CommandSpec& spec : kSubcommands) {
     std::string title = upper(spec.name.substr(kTable[0].name.size() + 1));
     if (!spec.syntax.empty()) title += ' ';
-    call.reply.simple(title += plain(spec.syntax));
+    call.reply.simple(title += commands::plain_syntax(spec.syntax));
     call.reply.simple(fmt::format("    {}", spec.summary));
   }
   return {};

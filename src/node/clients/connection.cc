@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "data/encodings/allocation_class.h"
 #include "node/clients/worker_base.h"
 
 namespace banyan::node {
@@ -14,14 +13,6 @@ constexpr std::size_t kHeldInputMax = 64 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
 constexpr std::size_t kLargeReplyBytes = 256 * 1024;
-
-// `more` is the size of a second buffer that is about to be made.
-void charge_input(const std::unique_ptr<store::Charge>& charge, const std::string& buffer,
-                  std::size_t more = 0) {
-  if (charge == nullptr) return;
-  charge->set(encodings::allocation_class(buffer.capacity() + 1) +
-              encodings::allocation_class(more + 1));
-}
 
 }  // namespace
 
@@ -69,7 +60,7 @@ void Connection::answer_busy(dispatch::Dispatcher& dispatcher) {
   if (closing_ || parser_.gathers_apart() || pending_.empty()) return;
   // The script may have ended since the worker looked, and this client may know that already.
   if (worker_.shared().long_scripts == 0) return yield();
-  (void)run_with(dispatcher, pending(), true);
+  (void)run_with(dispatcher, pending_.bytes(), true);
   if (!closing_ && !flush_queued_) flush();
 }
 
@@ -108,10 +99,10 @@ void Connection::receive_more() {
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
   // Other blocked clients are still read, because that shows when they leave.
-  if ((paused_ && worker_.shared().policy.awaits_memory && pending().size() > kHeldInputMax) ||
-      (blocked_ && session_.imports_slots && pending().size() > kReadAtOnceMax))
+  if ((paused_ && worker_.shared().policy.awaits_memory && pending_.size() > kHeldInputMax) ||
+      (blocked_ && session_.imports_slots && pending_.size() > kReadAtOnceMax))
     stream_->watch_readable(false);
-  if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending(), true);
+  if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending_.bytes(), true);
 }
 
 // Applies maxmemory-clients, and returns whether that has closed this client.
@@ -124,33 +115,20 @@ bool Connection::is_evicted() {
 
 // Appends to the pending input.
 void Connection::gather() {
-  if (session_.imports_slots && imported_input_ == nullptr)
-    imported_input_ =
-        std::make_unique<store::Charge>(worker_.shared().keyspace.snapshots().memory());
-  const std::size_t old = pending_.size(), not_run = pending().size();
+  // The writes to slots that move here pile up while this node compares its copy with the source's.
+  if (session_.imports_slots) pending_.charge_to(worker_.shared().keyspace.snapshots().memory());
   std::size_t room =
       session_.authenticated ? worker_.read_buffer().size() : kUnauthenticatedReadMax;
-  if (parser_.wanted() > not_run + room && session_.authenticated)
-    room = std::min(parser_.wanted() - not_run, kReadAtOnceMax);
-  if (old + room > pending_.capacity()) {
-    std::string larger;  // reserve() of one that is not empty would double it
-    const std::size_t size = session_.authenticated ? std::max(old + room, old * 2) : old + room;
-    charge_input(imported_input_, pending_, size);
-    larger.reserve(size);
-    larger = pending_;
-    pending_ = std::move(larger);
-  }
-  pending_.resize_and_overwrite(old + room, [&](char* data, std::size_t) {
-    return old + read({data + old, room});
-  });
-  charge_input(imported_input_, pending_);
+  if (parser_.wanted() > pending_.size() + room && session_.authenticated)
+    room = std::min(parser_.wanted() - pending_.size(), kReadAtOnceMax);
+  pending_.gather(room, session_.authenticated, [this](std::span<char> to) { return read(to); });
 }
 
 // Counts input that has not run yet, including commands queued in a transaction.
 bool Connection::is_input_over_limit() {
   const dispatch::ClientState* state = dispatch::find_state(session_);
   const std::size_t queued = state == nullptr ? 0 : state->transaction.memory_bytes;
-  if (pending().size() + parser_.apart_bytes() + queued <= worker_.limits().query_buffer_bytes)
+  if (pending_.size() + parser_.apart_bytes() + queued <= worker_.limits().query_buffer_bytes)
     return false;
   worker_.count_input_limit_disconnection();
   worker_.logger().warning(
@@ -159,28 +137,13 @@ bool Connection::is_input_over_limit() {
   return true;
 }
 
-// Do not move the rest for each command: there may be many that run one by one.
-void Connection::drop_pending(std::size_t count) {
-  pending_begin_ += count;
-  CHECK(pending_begin_ <= pending_.size());
-  if (pending_begin_ == pending_.size()) {
-    std::string().swap(pending_);
-    charge_input(imported_input_, pending_);
-  } else if (pending_begin_ > pending_.size() / 2) {
-    pending_.erase(0, pending_begin_);
-  } else {
-    return;
-  }
-  pending_begin_ = 0;
-}
-
 void Connection::run(Bytes input, bool in_pending) {
   CHECK(!blocked_ && !yielding_ && !closing_);
   running_bytes_ = in_pending ? 0 : input.size();
   const dispatch::Dispatcher::Outcome outcome = run_with(worker_.dispatcher(), input, in_pending);
   running_bytes_ = 0;
   if (!replica_words_.empty()) {
-    released_ = kAll;  // what was said to REPLCONF tells of no data
+    withheld_.release_all();  // what was said to REPLCONF tells of no data
     flush();
     if (!closing_) worker_.on_replica(*this);
     return;
@@ -197,7 +160,7 @@ void Connection::run(Bytes input, bool in_pending) {
 }
 
 bool Connection::run_next(dispatch::Dispatcher& main) {
-  (void)run_with(main, pending(), true);
+  (void)run_with(main, pending_.bytes(), true);
   flush_later();
   return !std::exchange(blocked_, true);
 }
@@ -218,11 +181,9 @@ dispatch::Dispatcher::Outcome Connection::run_with(dispatch::Dispatcher& dispatc
   }
   Bytes rest = input.substr(outcome.consumed);
   if (parser_.gathers_apart()) {
-    std::string(rest.substr(0, parser_.kept())).swap(pending_);
-    charge_input(imported_input_, pending_);
-    pending_begin_ = 0;
+    pending_.assign(rest.substr(0, parser_.kept()));
   } else if (in_pending) {
-    drop_pending(outcome.consumed);
+    pending_.drop(outcome.consumed);
   } else if (!rest.empty()) {
     pending_.assign(rest);
   }
@@ -239,7 +200,7 @@ void Connection::go_on() {
   CHECK(yielding_ && !blocked_);
   if (closing_) return;
   yielding_ = false;
-  run(pending(), true);
+  run(pending_.bytes(), true);
   if (!yielding_ && !closing_) stream_->watch_readable(true);
 }
 
@@ -276,7 +237,7 @@ void Connection::send_output() {
     (void)close_if_over_limit();
     return close();
   }
-  while (const std::size_t bytes = writing_ ? 0 : sendable_bytes()) {
+  while (const std::size_t bytes = writing_ ? 0 : withheld_.sendable(output_.size())) {
     const IoResult sent = output_.is_one_piece()
                               ? stream_->write(output_.last_piece().substr(0, bytes))
                               : write_pieces(bytes);
@@ -287,7 +248,7 @@ void Connection::send_output() {
     }
     if (sent.status != IoResult::Status::ok) return close();
     CHECK(sent.count > 0);  // or this would never end
-    bytes_out_ += sent.count;
+    withheld_.count_sent(sent.count);
     worker_.count_output(sent.count);
     session_.bytes_out += sent.count;
     session_.last_used = worker_.loop().now();
@@ -314,31 +275,23 @@ IoResult Connection::write_pieces(std::size_t bytes) {
   return stream_->write_pieces(std::span(pieces).first(count));
 }
 
-std::size_t Connection::sendable_bytes() const {
-  const std::size_t all = output_.size();
-  return released_ == kAll ? all : std::min<std::size_t>(all, released_ - bytes_out_);
-}
-
 void Connection::withhold_output() {
-  withholds_data_ =
-      std::exchange(session_.shows_data, false) || released_ != kAll || is_subscribed();
-  if (released_ == kAll) released_ = bytes_out_;
-  withheld_end_ = bytes_out_ + output_.size();
+  withheld_.withhold(output_.size(), std::exchange(session_.shows_data, false) || is_subscribed());
 }
 
 // Output written since then is judged at the end of the turn.
 void Connection::release_output(std::uint64_t end) {
-  if (closing_ || released_ == kAll) return;
-  released_ = std::max(released_, end);
+  if (closing_ || !withheld_.is_any()) return;
+  withheld_.release(end);
   flush_queued_ ? flush() : flush_judged();
 }
 
 void Connection::drop_output() {
-  if (closing_ || released_ == kAll) return;
+  if (closing_ || !withheld_.is_any()) return;
   // A part of an earlier reply may have left, or the client may read only messages.
-  if (released_ > bytes_out_ || is_subscribed()) return close();
+  if (withheld_.has_released_unsent() || is_subscribed()) return close();
   output_.release();
-  released_ = kAll;
+  withheld_.release_all();
   resp::ReplyWriter(output_, session_.protocol)
       .error(
           "UNCERTAIN No majority of the voters has confirmed this command in time. A write may be "
@@ -348,7 +301,7 @@ void Connection::drop_output() {
 }
 
 void Connection::flush_judged() {
-  if (released_ >= withheld_end_) released_ = kAll;
+  withheld_.pass_later_output();
   flush();
 }
 
@@ -425,9 +378,9 @@ void Connection::retry() {
   session_.last_used = worker_.loop().now();  // it could do nothing while it was blocked
   session_.unblock = nullptr;
   if (closing_) return;
-  if (pending().size() > kHeldInputMax && !yielding_) stream_->watch_readable(true);
+  if (pending_.size() > kHeldInputMax && !yielding_) stream_->watch_readable(true);
   if (pending_.empty()) return flush_later();
-  run(pending(), true);
+  run(pending_.bytes(), true);
 }
 
 void Connection::close() {
@@ -456,8 +409,8 @@ Connection::Handover Connection::take() {
   if (counted_bytes_ != 0) count_memory();
   worker_.dispatcher().forget(session_);
   worker_.close_later(session_.id);
-  return {std::move(session_), std::move(stream_), std::move(feed_core_), std::string(pending()),
-          std::move(replica_words_)};
+  return {std::move(session_), std::move(stream_), std::move(feed_core_),
+          std::string(pending_.bytes()), std::move(replica_words_)};
 }
 
 void Connection::flush_later() {

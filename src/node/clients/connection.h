@@ -9,7 +9,6 @@
 #pragma once
 
 #include <functional>
-#include <limits>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,9 +16,10 @@
 #include "base/env.h"
 #include "config/settings.h"
 #include "data/log/ancestry.h"
-#include "data/store/transfer_memory.h"
 #include "dispatch/dispatcher.h"
 #include "node/clients/client_census.h"
+#include "node/clients/pending_input.h"
+#include "node/clients/withheld_output.h"
 #include "protocols/replication/replica_feed.h"
 #include "resp/output.h"
 #include "resp/request_parser.h"
@@ -73,12 +73,10 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   int descriptor() const { return stream_ == nullptr ? -1 : stream_->descriptor(); }
   // The input that has not run yet, and the command that is running.
   std::size_t input_bytes() const {
-    return pending().size() + parser_.apart_bytes() + running_bytes_;
+    return pending_.size() + parser_.apart_bytes() + running_bytes_;
   }
   std::size_t input_capacity() const { return pending_.capacity() + parser_.apart_bytes(); }
-  std::size_t input_free_bytes() const {
-    return pending_.empty() ? 0 : pending_.capacity() - pending_.size();
-  }
+  std::size_t input_free_bytes() const { return pending_.free_bytes(); }
   // All that the client makes the node hold, but for the command that is running.
   std::size_t memory_bytes() const;
   // For maxmemory-clients: what of it is in the sum of all clients, and bringing that up to date.
@@ -98,7 +96,9 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   // Its reply is still to come.
   bool is_blocked() const { return blocked_ && !answered_; }
   // True also if the reply may not be sent before a write is on the disk.
-  bool awaits_reply() const { return is_blocked() || sendable_bytes() < output_.size(); }
+  bool awaits_reply() const {
+    return is_blocked() || withheld_.sendable(output_.size()) < output_.size();
+  }
   bool is_paused() const { return paused_; }
   bool is_subscribed() const;
 
@@ -106,7 +106,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void flush();
   // Marks the connection as closing if its output exceeds the limit; then returns true.
   bool close_if_over_limit();
-  // The present content of output() must wait until release_output() is called with withheld_end_.
+  // The present content of output() must wait until release_output() is called with its end.
   void withhold_output();
   void release_output(std::uint64_t end);
   // What is withheld must not be sent at all: the client gets -UNCERTAIN, and the connection ends.
@@ -146,14 +146,11 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void gather();
   bool is_evicted();
   void yield();
-  Bytes pending() const { return Bytes(pending_).substr(pending_begin_); }
-  void drop_pending(std::size_t count);
   void protocol_error(const std::string& text, Bytes input);
   bool is_input_over_limit();
   bool may_hold(std::size_t output_bytes) const override;
   const config::OutputLimit& output_limit() const;
   bool is_over_limit();
-  std::size_t sendable_bytes() const;
   IoResult write_pieces(std::size_t bytes);
 
   // Members that every request uses come first, for the cache.
@@ -167,28 +164,20 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   bool closing_ = false;
   bool flush_queued_ = false;
   ClientCensus::Record census_record_;
-  std::uint64_t bytes_out_ = 0;
-  Instant soft_limit_since_{};  // so long the output has been above its soft limit without a break
-  static constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
-  std::uint64_t released_ = kAll;   // so many bytes of all that is ever sent may have left
-  std::uint64_t withheld_end_ = 0;  // where it ends
-  bool withholds_data_ = false;     // it could show data
-  std::uint64_t last_sync_ = 0;     // of the worker's, that its replies waited for
-  std::size_t running_bytes_ = 0;   // of the worker's read buffer
+  WithheldOutput withheld_;
+  Instant soft_limit_since_{};   // so long the output has been above its soft limit without a break
+  std::uint64_t last_sync_ = 0;  // of the worker's, that its replies waited for
+  std::size_t running_bytes_ = 0;  // of the worker's read buffer
   std::size_t counted_bytes_ = 0;
-  std::string pending_;
-  std::size_t pending_begin_ = 0;  // what lies before it has been run
+  PendingInput pending_;
   std::vector<std::string> replica_words_;
   resp::RequestParser parser_;
   resp::Output output_{this};
   ClientSession session_;
   Address peer_, local_;
   std::unique_ptr<replication::ReplicaFeed> feed_core_;
-  // The writes to slots that move here pile up in pending_ while this node compares its copy with
-  // the source's. Like the buffers of the source, they are no reason to evict keys.
-  std::unique_ptr<store::Charge> imported_input_;
   friend class ClientCensus;
-  friend class Worker;  // flush_queued_, answered_, withh* and last_sync_ are its marks
+  friend class Worker;  // flush_queued_, answered_, withheld_ and last_sync_ are its marks
 };
 
 // A line of CLIENT LIST. `argument_bytes` is the size of the running command.

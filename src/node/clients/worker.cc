@@ -142,7 +142,7 @@ void Worker::flush_what_is_safe(std::optional<Inside>& inside) {
     CHECK(connection->flush_queued_);
     connection->flush_queued_ = false;
     connection->withhold_output();
-    show_data |= connection->withholds_data_;
+    show_data |= connection->withheld_.may_show_data();
   }
   const Duration gathering_time = durability_->gathering_time();
   if (show_data) durability_->before_data_leave(loop_);
@@ -156,14 +156,14 @@ void Worker::flush_what_is_safe(std::optional<Inside>& inside) {
     const bool wrote = log::Offset(connection->session().last_write_offset) > safe;
     if (connection->is_closing()) {
       connection->close();
-    } else if (is_term_over && connection->withholds_data_) {
+    } else if (is_term_over && connection->withheld_.may_show_data()) {
       connection->drop_output();
-    } else if (waiting == Durability::Waits::none || !connection->withholds_data_ ||
+    } else if (waiting == Durability::Waits::none || !connection->withheld_.may_show_data() ||
                (waiting == Durability::Waits::writers && !wrote)) {
-      connection->release_output(connection->withheld_end_);
+      connection->release_output(connection->withheld_.end());
     } else {
       (wrote ? of_writers : of_readers)
-          .emplace_back(connection->session().id, connection->withheld_end_);
+          .emplace_back(connection->session().id, connection->withheld_.end());
     }
   }
   if (gathering_time > Duration{0}) count_sharers(gathering_time);
