@@ -87,7 +87,7 @@ TEST_F(ClusterOfServers, hands_over_without_a_snapshot) {
       [&] { return node(3).cluster_driver()->core().serves() && node(0).policy().is_replica; }, 3s))
       << w.world.logs();
   ASSERT_TRUE(w.world.run_until([&] { return is_in_step(0); }, 5s)) << w.world.logs();
-  EXPECT_EQ(node(3).replication().counters().full, 0u);
+  EXPECT_EQ(node(3).replication().downstream().counters().full, 0u);
   EXPECT_EQ(ask(3, "SET bar 2"), "+OK\r\n");
 }
 

@@ -53,7 +53,7 @@ void DataExchange::end_loading() {
 
 // Returns the old data.
 std::shared_ptr<DataLoader::Content> DataExchange::exchange(DataLoader::Content content) {
-  node_.main_worker().dispatcher().announce(content);
+  node_.main_worker().dispatcher().key_changes().announce(content);
   return std::make_shared<DataLoader::Content>(node_.keyspace().exchange(std::move(content)));
 }
 

@@ -1,5 +1,5 @@
-// Replication: this node's role: it is a primary or follows one, accepts replicas, and carries out
-// role changes. The decisions are made by the cores in src/protocols/replication.
+// Replication: this node's role: it is a primary or follows one, and carries out role changes.
+// Downstream admits its replicas. The decisions are made by the cores in src/protocols/replication.
 //
 // Threads   The main worker's. Other workers hand replicas over by posting to the main loop; INFO
 //           and ROLE read alone on the node.
@@ -15,6 +15,7 @@
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
 #include "node/replication/data_exchange.h"
+#include "node/replication/downstream.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/full_syncs.h"
 #include "node/replication/guardian.h"
@@ -27,16 +28,7 @@
 
 namespace banyan::node {
 
-struct SyncCounters {
-  std::uint64_t full = 0;
-  std::uint64_t partial_ok = 0;
-  std::uint64_t partial_error = 0;
-};
-
-class Replication final : private UpstreamOwner,
-                          private FeedOwner,
-                          private FailoverOwner,
-                          private QuorumOwner {
+class Replication final : private UpstreamOwner, private FailoverOwner, private QuorumOwner {
  public:
   explicit Replication(Node& node);
 
@@ -54,8 +46,6 @@ class Replication final : private UpstreamOwner,
               replication::Order order = replication::Order::failover);
   // A client has become a replica, by PSYNC or SYNC.
   void adopt(Connection::Handover client);
-  // REPLCONF GETACK from a client: acknowledge to our own primary at once.
-  void pass_ack_request() override;
   // CLIENT KILL of the link to our primary: it will be opened again.
   void kill_link();
 
@@ -66,6 +56,7 @@ class Replication final : private UpstreamOwner,
   const PlannedFailover& failover() const { return failover_; }
   Replicas& replicas() { return replicas_; }
   const Replicas& replicas() const { return replicas_; }
+  Downstream& downstream() { return downstream_; }
   Arrivals& arrivals() { return arrivals_; }
   FullSyncs& full_syncs() { return full_syncs_; }
   const Upstream& upstream() const { return upstream_; }
@@ -73,8 +64,7 @@ class Replication final : private UpstreamOwner,
   DroppedWrites& dropped_writes() { return dropped_; }
 
   bool is_replica() const { return upstream_.link().primary().has_value(); }
-  bool is_link_up() const;
-  SyncCounters& counters() { return counters_; }
+  bool is_link_up() const { return upstream_.link().is_up(); }
   // What a backup program has reported last, and when.
   using BackupReport = std::optional<std::pair<BackupAges, Instant>>;
   BackupReport& backup_report() { return backup_report_; }
@@ -95,17 +85,6 @@ class Replication final : private UpstreamOwner,
   void on_stream_error() override;
   std::uint64_t next_client_id() override { return node_.next_client_id(); }
 
-  // FeedOwner
-  void request_snapshot(Feed& feed) override { full_syncs_.request(feed); }
-  void check_extensions(Feed& feed) override {
-    replicas_.check_extensions(feed, replicas_.extensions());
-  }
-  void on_acks(Feed& feed) override;
-  void on_feed_over(Feed& feed) override;
-  void on_counter(replication::feed::Counter counter) override;
-  void on_snapshot_sent(Feed& feed) override { feed.on(replication::feed::SnapshotSent{}); }
-  std::string rdb_path() const override { return node_.snapshots().saved_path(); }
-
   // QuorumOwner
   void lead_epoch(std::uint64_t epoch, const std::string& group) override;
   void on_group_changed() override { upstream_.set_settings(link_settings()); }
@@ -125,8 +104,7 @@ class Replication final : private UpstreamOwner,
                       bool hands_over);
   void become_replica(const replication::Address& primary, Bytes by, bool was_primary,
                       bool hands_over, std::optional<replication::Position>& own);
-  Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
-  void answer(Feed& added, std::vector<std::string> words);
+  Result<> take_over(const Connection::Handover& client);
   replication::ReplicaLink::Settings link_settings() const;
 
   Node& node_;
@@ -142,11 +120,12 @@ class Replication final : private UpstreamOwner,
   PlannedFailover failover_;
   PrimaryLease lease_;
   Guardian guardian_;
+  Downstream downstream_{
+      node_, {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_, dropped_}};
   bool is_from_aof_ = false;
   bool wants_compression_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   BackupReport backup_report_;
-  SyncCounters counters_;
 };
 
 }  // namespace banyan::node

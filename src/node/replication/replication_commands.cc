@@ -162,7 +162,7 @@ Result<> replconf(Call& call) {
       call.reply.raw(line->text);
       call.reply.raw("\r\n");
     } else if (std::holds_alternative<replication::feed::PassAckRequest>(action)) {
-      node.env().main_loop().post([&node] { node.replication().pass_ack_request(); });
+      node.env().main_loop().post([&node] { node.replication().downstream().pass_ack_request(); });
     }
   }
   return {};
