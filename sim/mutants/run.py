@@ -81,9 +81,13 @@ def first_seed(program: Path, world: str, last: int) -> tuple[int, str] | None:
 def judge_by_test(name: str, program: Path) -> bool:
     done = subprocess.run([program], capture_output=True, text=True, errors="replace", cwd=TREE)
     failed = re.search(r"^\[  FAILED  \] (\S+) \(", done.stdout, re.MULTILINE)
-    print(f"caught  {name}: {failed[1]}" if failed else f"MISSED  {name}: {program.name} passes",
-          flush=True)
-    return failed is not None
+    if done.returncode == 0:
+        print(f"MISSED  {name}: {program.name} passes", flush=True)
+        return False
+    # A broken invariant ends the program before the test can fail.
+    cause = failed[1] if failed else done.stderr.strip().partition("\n")[0][:160]
+    print(f"caught  {name}: {cause}", flush=True)
+    return True
 
 
 def judge(patch: Path, seeds: int, jobs: int) -> bool:

@@ -20,6 +20,7 @@ Site::Site(std::string name, const HashSecret& secret, std::shared_ptr<Shelf> sh
     : name_(std::move(name)), journal_(secret, std::move(shelf)), merge_(name_, journal_) {}
 
 Bytes Site::read(Bytes entries, std::optional<std::size_t> bytes) {
+  const AfterStep<Invariants> checked(*this);
   const std::size_t left_at_end =
       entries.size() - std::min(entries.size(), bytes.value_or(SIZE_MAX));
   Write write;
@@ -201,6 +202,7 @@ void Site::read_trim(Unpacker in) {
 }
 
 void Site::trim_alone() {
+  const AfterStep<Invariants> checked(*this);
   constexpr std::size_t kBytesAtOnce = 64 * 1024;
   const std::size_t before = journal_.section_bytes();
   while (!journal_.empty() && before - journal_.section_bytes() < kBytesAtOnce) trim_front(rested_);

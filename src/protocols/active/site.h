@@ -13,6 +13,7 @@
 // Failure      Notes that cannot be read are ignored.
 #pragma once
 
+#include "base/after_step.h"
 #include "protocols/active/home_moves.h"
 #include "protocols/active/merge.h"
 #include "protocols/active/saved_site.h"
@@ -124,6 +125,8 @@ class Site {
   std::size_t waiting_bytes() const { return merge_.waiting_bytes(); }
 
  private:
+  class Invariants;
+
   // These two return false if the merge is busy, so that the note must be read again.
   bool read_note(const NoteView& note, Bytes raw, Bytes following, bool may_be_busy);
   bool read_merged(Unpacker in, Bytes following, bool may_be_busy);
@@ -169,6 +172,17 @@ class Site {
   bool is_in_transaction_ = false, is_in_outcome_ = false;
   bool has_merged_ = false;  // the entries being read are those that take() wrote
   resp::RequestParser parser_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class Site::Invariants {
+ public:
+  explicit Invariants(const Site& site) : site_(site), clock_(site.clock_) {}
+  void check() const;
+
+ private:
+  const Site& site_;
+  Time clock_;
 };
 
 }  // namespace banyan::active

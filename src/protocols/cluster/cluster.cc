@@ -17,11 +17,7 @@
 #include "protocols/cluster/vanished.h"
 
 namespace banyan::cluster {
-namespace {
-
-constexpr Duration kDeaf = 1s;  // after such a gap, what others said is forgotten
-
-}  // namespace
+namespace {}  // namespace
 
 Cluster::Cluster(const Configuration& configuration, Settings settings, std::uint64_t seed,
                  Time now)
@@ -52,9 +48,10 @@ void Cluster::adopt(Settings settings) {
 
 template <class F>
 auto Cluster::run(Time now, Actions& out, F&& act) {
+  const AfterStep<Invariants> checked(state_);
   Step step{clock_.advance(now.instant), now.instant, now.wall, state_, out};
   step.is_late = clock_.gap() > quorum::AwakeClock::kGapMax;
-  if (clock_.gap() >= kDeaf)
+  if (clock_.gap() >= quorum::kDeaf)
     for (auto& [id, node] : state_.nodes) node.reports.forget_all();
   if (step.is_late)
     for (auto& [id, node] : state_.nodes) node.refusals.end();

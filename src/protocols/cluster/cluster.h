@@ -12,6 +12,7 @@
 //              keep sending the state that is on the disk.
 #pragma once
 
+#include "base/after_step.h"
 #include "protocols/cluster/grants.h"
 #include "protocols/cluster/handover.h"
 #include "protocols/cluster/open_slots.h"
@@ -21,7 +22,7 @@ namespace banyan::cluster {
 
 class Cluster {
  public:
-  static constexpr Duration kTick = kTickLength, kUrgentTick = 20ms;
+  static constexpr Duration kTick = kTickLength, kUrgentTick = quorum::kUrgentTick;
   // A node is pinged at most every kTick, so a shorter timeout could not be noticed.
   static constexpr Duration kNodeTimeoutMin = 5 * kTick;
 
@@ -78,6 +79,8 @@ class Cluster {
   void publish(const Publication& publication, bool is_sharded, Time now, Actions& out);
 
  private:
+  class Invariants;
+
   template <class F>
   auto run(Time now, Actions& out, F&& act);
   void handle(const Connected& event, Step& step);
@@ -99,6 +102,18 @@ class Cluster {
   State state_;
   quorum::AwakeClock clock_;
   bool postpones_writes_ = false;
+};
+
+// The invariants above, as checks (invariants.cc).
+class Cluster::Invariants {
+ public:
+  explicit Invariants(const State& state)
+      : state_(state), epoch_(state.current_epoch), voted_(state.ballot.last().epoch) {}
+  void check() const;
+
+ private:
+  const State& state_;
+  Epoch epoch_, voted_;
 };
 
 }  // namespace banyan::cluster

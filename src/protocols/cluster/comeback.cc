@@ -10,7 +10,8 @@
 namespace banyan::cluster {
 namespace {
 
-constexpr Duration kOffsetsKnown = 1200ms;  // each replica has tried to connect by then
+constexpr Duration kOffsetsKnown = quorum::kReplicasKnown;
+static_assert(kOffsetsKnown < kComebackMax, "replicas must be heard before the wait ends");
 constexpr Duration kOfferPause = 500ms;
 constexpr Duration kStuckAfter = 10s, kComplaintPause = 60s;
 constexpr Duration kLinkIdle = 1s;  // a link that has brought data since is one of the new process

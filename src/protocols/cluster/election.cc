@@ -15,8 +15,9 @@
 namespace banyan::cluster {
 namespace {
 
-constexpr Duration kSettle = 100ms;  // for the other replicas to say how much they have
+constexpr Duration kSettle = kTickLength;  // for the other replicas to say how much they have
 constexpr Duration kRankDelay = 500ms;
+static_assert(kRankDelay >= quorum::kRoundMin, "the better replica must get a whole round");
 constexpr Duration kAnswerTimeMax = 5s;
 
 // Whether our primary has failed or hands over. A handover ends in real time: while this process

@@ -7,7 +7,7 @@
 namespace banyan::cluster {
 namespace {
 
-constexpr Duration kReplaced = 1s;  // after the end of its process, a replica leads by then
+constexpr Duration kReplaced = quorum::kReplacedWithin;
 
 // A replica with data.
 bool has_heir(const Node& node, const State& state) {

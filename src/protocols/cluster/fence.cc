@@ -9,6 +9,9 @@ namespace {
 
 constexpr Duration kDeputyLate = 600ms;  // the rest of kFenceLength is for the voters' answers
 constexpr Duration kTermReserve = 1s;    // so long after an appointment, answers may tell of it
+static_assert(kDeputyLate + 2 * quorum::kMissedAfter < kFenceLength,
+              "the voters must be able to vouch before the fence closes");
+static_assert(kTermReserve > kDeputyLate, "an appointment must last until the next one");
 
 // Since when a majority of the voters has vouched for us.
 Instant majority_vouched_at(const Step& step) {

@@ -20,6 +20,7 @@
 #pragma once
 
 #include "protocols/cluster/state.h"
+#include "protocols/quorum/rounds.h"
 
 namespace banyan::cluster {
 
@@ -29,6 +30,13 @@ inline constexpr Duration kDeputyTerm = 10s;
 inline constexpr Duration kDisowning = 4s;
 // From the request for early votes until the winner must be known, if it is to serve at once.
 inline constexpr Duration kEarlyVoteLasts = kDisowning - quorum::kVanishedAfter;
+static_assert(kFenceLength < quorum::kVanishedAfter,
+              "a primary must stop serving before it can be replaced");
+static_assert(kDisowning > kFenceLength,
+              "the fence must close while the voters disown the primary");
+static_assert(kEarlyVoteLasts > quorum::kRoundMin, "an early election must have time for a round");
+static_assert(kDeputyTerm > quorum::kVanishedAfter + kEarlyVoteLasts,
+              "a deputy must stay one until it has won");
 
 // What an earlier process may have promised.
 void restore_fence(State& state, Instant now);

@@ -11,10 +11,12 @@ namespace {
 
 constexpr Duration kReconnectPause = quorum::kRestartMax;
 constexpr Duration kEndPause = quorum::kRefusalFresh / 2;  // between reports of it
-constexpr Duration kUrgent = 1s;        // by then a process that has ended is replaced, or back
-constexpr Duration kAnswerTime = 1s;    // of a node that was stopped together with us
-constexpr Duration kBeatPause = 150ms;  // so every second tick has a beat
-constexpr Duration kPingReserve = 5s;   // of node_timeout, which a delayed ping leaves unused
+constexpr Duration kUrgent = quorum::kReplacedWithin;
+constexpr Duration kAnswerTime = 1s;                  // of a node that was stopped together with us
+constexpr Duration kBeatPause = kTickLength * 3 / 2;  // so every second tick has a beat
+constexpr Duration kPingReserve = 5s;  // of node_timeout, which a delayed ping leaves unused
+static_assert(kBeatPause + kTickLength < quorum::kMissedAfter,
+              "a deputy must always have a recent ping under way");
 constexpr std::size_t kGossipMin = 3;
 constexpr std::size_t kNewsShare = 10;    // of all nodes, one in so many at most
 constexpr std::uint32_t kMentioned = 10;  // so often: it is no news any more

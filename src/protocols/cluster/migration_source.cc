@@ -43,6 +43,7 @@ void MigrationSource::enter(Stage stage) {
 
 void MigrationSource::on(const Event& event, const View& view, Replicas replicas, Instant now,
                          Actions& out) {
+  const AfterStep<Invariants> checked(*this, false, now, out);
   if (is_over() || stage_ == Stage::resting) return;
   replicas_ = replicas;
   std::visit(overloaded{
@@ -150,6 +151,7 @@ void MigrationSource::pause_writers(Instant now, Actions& out) {
 // ---- Time.
 
 void MigrationSource::tick(const Progress& progress, const View& view, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, true, now, out);
   if (is_over()) return;
   if (stage_ == Stage::resting) return begin(view, now, out);
   constexpr std::int64_t kNearBytes = 64 * 1024;  // of the log: milliseconds

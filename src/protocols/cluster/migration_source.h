@@ -22,8 +22,10 @@
 //              nothing more of that attempt.
 #pragma once
 
+#include "base/after_step.h"
 #include "protocols/cluster/slot_migration.h"
 #include "protocols/cluster/state.h"
+#include "protocols/quorum/timing.h"
 #include "resp/value.h"
 
 namespace banyan::cluster::slot_migration {
@@ -106,9 +108,12 @@ Replicas count_replicas(const State& state, const NodeId& target);
 
 class MigrationSource {
  public:
-  static constexpr Duration kTick = 100ms;
+  static constexpr Duration kTick = quorum::kTick;
   static constexpr Duration kPauseMax = 2s;
   static constexpr Duration kPatience = 10s;  // with a target that says nothing
+  static_assert(kPauseMax > quorum::kAckPeriod && kPauseMax < kPatience,
+                "the pause must outlast one wait for the target's replicas, and end before a "
+                "silent target is given up");
   static constexpr Duration kRetryPause = 1s;
   static constexpr int kTriesMax = 5;
 
@@ -122,6 +127,8 @@ class MigrationSource {
   bool is_over() const { return migration_.is_over(); }
 
  private:
+  class Invariants;
+
   enum class Stage : std::uint8_t {
     resting,
     connecting,
@@ -166,6 +173,20 @@ class MigrationSource {
   std::int64_t copies_ = 0;  // replicas of the target that must have it all
   Instant active_at_{}, paused_at_{};
   int tries_ = 0;
+};
+
+// The invariants above, as checks (invariants.cc).
+class MigrationSource::Invariants {
+ public:
+  Invariants(const MigrationSource& source, bool is_tick, Instant now, const Actions& out)
+      : source_(source), is_tick_(is_tick), now_(now), actions_(out) {}
+  void check() const;
+
+ private:
+  const MigrationSource& source_;
+  bool is_tick_;
+  Instant now_;
+  NewActions<Action> actions_;
 };
 
 }  // namespace banyan::cluster::slot_migration

@@ -33,11 +33,12 @@
 #include "protocols/quorum/ballot.h"
 #include "protocols/quorum/opinions.h"
 #include "protocols/quorum/refusals.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/quorum/vanishing.h"
 
 namespace banyan::cluster {
 
-inline constexpr Duration kTickLength = 100ms;
+inline constexpr Duration kTickLength = quorum::kTick;
 
 struct Node {
   bool has(std::uint16_t flag) const { return (flags & flag) != 0; }

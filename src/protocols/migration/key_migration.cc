@@ -24,6 +24,7 @@ std::size_t KeyMigration::memory_bytes() const {
 }
 
 void KeyMigration::on(const Event& event, UnixMs now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, event, out);
   if (is_over_) return;
   std::visit(overloaded{
                  [&](const Connected&) {

@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/time.h"
 
 namespace banyan::migration {
@@ -85,6 +86,8 @@ class KeyMigration {
   std::size_t memory_bytes() const;
 
  private:
+  class Invariants;
+
   void send_copies(std::string commands, UnixMs now, Actions& out);
   void on_reply(const std::string& error, UnixMs now, Actions& out);
   void next_copy(UnixMs now, Actions& out);
@@ -99,6 +102,20 @@ class KeyMigration {
   bool is_misplaced_ = false;     // AUTH or SELECT has failed: copies may be in another database
   bool is_over_ = false;
   std::string error_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class KeyMigration::Invariants {
+ public:
+  Invariants(const KeyMigration& core, const Event& event, const Actions& out)
+      : core_(core), event_(event), actions_(out), was_over_(core.is_over_) {}
+  void check() const;
+
+ private:
+  const KeyMigration& core_;
+  const Event& event_;
+  NewActions<Action> actions_;
+  bool was_over_;
 };
 
 }  // namespace banyan::migration

@@ -14,6 +14,7 @@
 #include <algorithm>
 
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 
 namespace banyan::quorum {
 
@@ -28,7 +29,8 @@ using AwakeInstant = AwakeTime::time_point;
 
 class AwakeClock {
  public:
-  static constexpr Duration kGapMax = 300ms;
+  static constexpr Duration kGapMax = 3 * kTick;
+  static_assert(kGapMax < kDeaf, "a node is late before it is deaf");
 
   // Awake time begins at the same number as real time.
   explicit AwakeClock(Instant now) : last_call_(now), now_(now.time_since_epoch()) {}

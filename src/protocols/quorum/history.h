@@ -1,5 +1,5 @@
 // History: which writes a copy of the data has. Every decision about which of two copies wins
-// compares their histories (docs/protocols/replication.md).
+// compares their histories (docs/internals/protocols/replication.md).
 //
 // Vocabulary   A *position* is a replication id and an offset in the stream with that id. The data
 //              get a new id at each promotion and restart, and their *line* lists the offset that
@@ -18,6 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 
 namespace banyan::quorum {
 
@@ -63,6 +64,7 @@ enum class Tenure : std::uint8_t {
   ordered,    // an administrator has chosen it, or its data
 };
 inline constexpr Duration kYoung = 30s;
+static_assert(kYoung > kRestartWait, "an empty primary must still give way after its wait");
 
 const char* to_string(Tenure tenure);
 Tenure parse_tenure(Bytes text);  // `settled` if the text is unknown

@@ -12,11 +12,15 @@
 #include <optional>
 
 #include "protocols/quorum/awake_clock.h"
+#include "protocols/quorum/timing.h"
 
 namespace banyan::quorum {
 
 inline constexpr Duration kRestartMax = 200ms;
 inline constexpr Duration kRefusalFresh = 500ms;  // after that, the process may have restarted
+static_assert(kRestartMax < kRefusalFresh, "a refusal must count until the restart is overdue");
+static_assert(kRefusalFresh + kTick < kReplacedWithin,
+              "the evidence must leave time for the election");
 
 class Refusals {
  public:

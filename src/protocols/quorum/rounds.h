@@ -11,12 +11,14 @@
 
 #include "base/rng.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 
 namespace banyan::quorum {
 
 inline constexpr Duration kRoundMin = 500ms;
 inline constexpr int kRoundDoublings = 4;
-inline constexpr Duration kStagger = 100ms;
+inline constexpr Duration kStagger = kTick;
+static_assert(2 * kStagger < kRoundMin, "the next candidates must stand within a round");
 
 inline Duration place_delay(std::size_t place, Rng& rng) {
   const Duration jitter{rng.between(0, kStagger.count())};

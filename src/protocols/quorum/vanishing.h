@@ -32,6 +32,7 @@ namespace banyan::quorum {
 inline constexpr Duration kVanishedAfter = 1500ms;
 // Within this time, TCP has retransmitted a lost segment.
 inline constexpr Duration kMissedAfter = 300ms;
+static_assert(4 * kMissedAfter < kVanishedAfter, "a few lost segments are no evidence");
 
 class Vanishing {
  public:
@@ -65,7 +66,8 @@ class Vanishing {
   }
 
  private:
-  static constexpr Duration kTryAfter = 1200ms, kTryFor = 150ms;  // allows two attempts
+  static constexpr Duration kTryFor = 150ms;
+  static constexpr Duration kTryAfter = kVanishedAfter - 2 * kTryFor;  // allows two attempts
   static constexpr Duration kRetry = 1s;
 
   Duration unexcused_for() const { return std::min(out_of_reach_for(), now_ - excused_at_); }

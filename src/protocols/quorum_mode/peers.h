@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/quorum_mode/roster.h"
 
 namespace banyan::quorum_mode {
@@ -56,7 +57,8 @@ struct Peer {
 class Peers {
  public:
   using Map = std::map<std::string, Peer>;
-  static constexpr Duration kSilence = 2500ms;  // voters confirm at least once a second
+  static constexpr Duration kSilence =
+      quorum::kAckPeriod * 5 / 2;  // allows for one lost confirmation
   // After its start, a voter waits this long for the answer of the voter that may be the leader.
   static constexpr Duration kFirstAnswers = 1s;
 

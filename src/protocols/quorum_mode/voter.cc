@@ -62,23 +62,19 @@ void Voter::pass_time(const Data& data, Instant now) {
   if (!now_ || state_ == State::leading || has_plain_primary) leader_heard_at_ = now;
   if (now_ && now - *now_ > kAnnounce) {
     leader_heard_at_ = std::min(now, leader_heard_at_ + (now - *now_));
-    followed_at_ = replicated_at_ = now;
+    term_.restart_waits(now);
     adrift_since_.reset();
   }
   if (!now_ && electorate_.roster().has_stamp() && voters().size() == 1)
     listens_until_ = now + kListen;
   now_ = now;
   const bool has_leaders_data = number(data.leader) > 0 && data.rank.epoch >= data.leader;
-  if (has_leaders_data || certain_ > 0) restore_.on_running();
+  if (has_leaders_data || term_.certain() > 0) restore_.on_running();
   if (data.is_foreign && state_ != State::leading) is_sure_ = false;
 }
 
 void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) {
-#ifndef NDEBUG
-  const Promise promised = promise_;
-  const std::int64_t was_certain = certain_;
-  const auto earlier_actions = std::ssize(out);
-#endif
+  const AfterStep<Invariants> checked(*this, data, out);
   pass_time(data, now);
   const bool had_waited = restore_.waits(now);
   std::visit(overloaded{
@@ -98,20 +94,10 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
                  [&](const auto& e) { handle(e, data, now, out); },
              },
              event);
-  // An epoch is promised to only one candidate, and every new promise is persisted.
-  DCHECK(promise_ == promised || promise_.epoch > promised.epoch);
-  DCHECK(promise_ == promised ||
-         std::any_of(out.begin() + earlier_actions, out.end(),
-                     [](const Action& action) { return std::holds_alternative<Persist>(action); }));
-  // The certain offset decreases only when a new leader starts and has not written its marker yet.
-  DCHECK(certain_ >= was_certain || !marker_end_);
-  DCHECK(state_ == State::leading || !marker_end_);
-  DCHECK(state_ != State::leading || marker_end_ || certain_ == 0);
-  DCHECK(state_ != State::leading || is_sure_);
-  DCHECK(state_ == State::asking || state_ == State::fetching || votes_.empty());
 }
 
 void Voter::tick(const Data& data, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, data, out);
   pass_time(data, now);
   std::erase_if(peers_.all(), [&](const auto& peer) { return !electorate_.knows(peer.first); });
   switch (state_) {
@@ -155,7 +141,8 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
   }
   if (now - asked_at_ < (wants_to_lead_ ? kRepeat : kAnnounce)) return;
   const bool is_alone = voters().size() == 1 || electorate_.wish().size() == 1;
-  if (wants_to_lead_ && (is_alone || takes_over(now)) && may_start(now)) return ask(data, now, out);
+  if (wants_to_lead_ && (is_alone || forced_.takes_over(now)) && may_start(now))
+    return ask(data, now, out);
   asked_at_ = now;
   out.emplace_back(AskState{others()});
 }
@@ -192,7 +179,7 @@ void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& o
 void Voter::handle(const LeadWanted&, const Data&, Instant, Actions&) { wants_to_lead_ = true; }
 
 void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) {
-  takeover_until_ = {};
+  forced_.end_takeover();
   restore_.end_own();
   give_up(out);
 }
@@ -211,7 +198,7 @@ void Voter::give_up(Actions& out) {
   state_ = State::following;
   votes_.clear();
   cannot_vote_.clear();
-  marker_end_.reset();
+  term_.close();
 }
 
 // Stands back for a while, so that another candidate can finish its election.
@@ -308,7 +295,8 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   } else if (state_ == State::fetching && event.voter == source_ && event.answer.rank < wanted_) {
     ask(data, now, out);  // the source has restarted with less data
   } else if (state_ == State::leading) {
-    find_certain(data, now);  // the voter may have confirmed writes before it promised
+    term_.find_certain(group(), data.rank.offset,
+                       now);  // the voter may have confirmed writes before it promised
   } else if (state_ == State::following && wants_to_lead_ && may_start(now)) {
     ask(data, now, out);
   }
@@ -348,8 +336,8 @@ bool Voter::may_start(Instant now) const {
     if (electorate_.has(voter) && (!has_stepped_down_ || peers_.is_in_touch(voter, now)))
       ++without_leader;
   }
-  const bool can_win = (is_voter() && without_leader >= majority()) || is_wish_shared(now);
-  return now >= asked_at_ && (can_win || takes_over(now));
+  const bool can_win = (is_voter() && without_leader >= majority()) || is_wish_shared(group(), now);
+  return now >= asked_at_ && (can_win || forced_.takes_over(now));
 }
 
 void Voter::decide(const Data& data, Instant now, Actions& out) {
@@ -366,7 +354,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   }
   const bool has_all = given >= majority() && missing == 0;
   const bool is_elected = is_voter() && (sure >= majority() || has_all);
-  elected_by_ = is_elected ? voters() : forced_voters(now);
+  elected_by_ = is_elected ? voters() : forced_.list(group(), votes_, stood_at_, now);
   if (elected_by_.empty()) return;
   if (restore_.is_own()) return lead(now, out);
   if (!is_elected || sure < majority())
@@ -394,22 +382,18 @@ void Voter::handle(const DataChanged&, const Data& data, Instant now, Actions& o
 
 void Voter::lead(Instant now, Actions& out) {
   CHECK(state_ == State::asking || state_ == State::fetching);
-  CHECK(!marker_end_);  // The marker of an earlier epoch must not make anything certain.
+  CHECK(!term_.marker_end());  // The marker of an earlier epoch must not make anything certain.
   state_ = State::leading;
   is_sure_ = true;
   complete_from_.reset();
   wants_to_lead_ = false;
   votes_.clear();
   for (auto& [voter, peer] : peers_.all()) peer.confirmed = 0;
-  certain_ = 0;
-  led_at_ = certain_at_ = followed_at_ = replicated_at_ = now;
+  term_ = Term(now);
   // A roster with the stamp of this epoch supersedes every change that an earlier leader left
   // unfinished.
   electorate_.issue_roster(promise_.epoch, elected_by_);
-  roster_from_.reset();
-  was_settled_ = false;
-  earlier_voters_.clear();
-  takeover_until_ = {};
+  forced_.end_takeover();
   out.emplace_back(LogLine{LogLevel::notice, fmt::format("This node is the leader of epoch {}.",
                                                          number(promise_.epoch))});
   out.emplace_back(Lead{promise_.epoch});

@@ -1,6 +1,6 @@
 // Voter: the state machine of one node in quorum mode (repl-ack-mode quorum). A write is *certain*,
 // or committed, when a majority of the voters has it. Voter decides which node may lead, and which
-// writes are certain. docs/protocols/quorum.md describes the protocol.
+// writes are certain. docs/internals/protocols/quorum.md describes the protocol.
 //
 //   following  replicates from a leader, or waits for one
 //   asking     is a candidate, and asks the other voters for their promises
@@ -50,11 +50,15 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/log_line.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/quorum_mode/electorate.h"
+#include "protocols/quorum_mode/forced_voters.h"
 #include "protocols/quorum_mode/peers.h"
 #include "protocols/quorum_mode/restore_watch.h"
+#include "protocols/quorum_mode/term.h"
 
 namespace banyan::quorum_mode {
 
@@ -173,11 +177,11 @@ class Voter {
   enum class State : std::uint8_t { following, asking, fetching, leading };
   static constexpr Duration kRepeat = 200ms;  // between repeats of an unanswered request
   // The interval between a leader's announcements. Other voters poll each other just as often.
-  static constexpr Duration kAnnounce = 1s;
+  static constexpr Duration kAnnounce = quorum::kAckPeriod;
   static constexpr Duration kFetchTimeout = 3s;
   // A voter that has yielded to another candidate stands again if that candidate does not lead
   // within this time.
-  static constexpr Duration kTurn = 2s;
+  static constexpr Duration kTurn = 2 * kAnnounce;
   // A voter stands for election unasked after this long without a leader. kAdrift applies if the
   // voter that it follows answers and has no leader either, and kAbandoned applies otherwise.
   static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
@@ -191,6 +195,18 @@ class Voter {
   // If a majority answers the leader but does not replicate from it, the leader steps down after
   // this time.
   static constexpr Duration kUnfollowed = 10s;
+  static_assert(kRepeat < kAnnounce && 2 * kAnnounce < Peers::kSilence,
+                "one lost announcement must not make a leader silent");
+  static_assert(Peers::kFirstAnswers >= kAnnounce,
+                "a leader must be heard before a new voter stands");
+  static_assert(kAdrift > Peers::kSilence && kAbandoned > kAdrift,
+                "a leader must have stepped down before voters stand unasked");
+  static_assert(kUnfollowed > Peers::kSilence + quorum::kReplicaRetry,
+                "voters must have time to connect");
+  static_assert(kTakeoverLasts > 2 * Peers::kSilence,
+                "a takeover must outlast the silence that it waits for");
+  static_assert(kFetchTimeout > 2 * quorum::kReplicaRetry,
+                "a candidate must get a second attempt to fetch");
 
   struct Circumstances {
     Duration ack_timeout = 1s;    // repl-ack-timeout
@@ -240,7 +256,7 @@ class Voter {
   // The lowest acceptable offset of a snapshot of that epoch. It is 0 unless this node is fetching.
   std::int64_t offset_min() const { return state_ == State::fetching ? wanted_.offset : 0; }
   // While this node leads, its writes are certain up to this offset.
-  std::int64_t certain() const { return certain_; }
+  std::int64_t certain() const { return term_.certain(); }
   // Whether this node leads and a majority keeps confirming, with no write unconfirmed for longer
   // than `ack_timeout`. A new leader is allowed the same time for the others to connect to it.
   bool has_majority(const Data& data, Duration ack_timeout, Instant now) const;
@@ -248,6 +264,7 @@ class Voter {
 
  private:
   friend struct VoterMemory;  // used by the model test to compare states
+  class Invariants;
   void handle(const LeadOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const LeadWanted& event, const Data& data, Instant now, Actions& out);
   void handle(const FollowOrdered& event, const Data& data, Instant now, Actions& out);
@@ -264,6 +281,7 @@ class Voter {
   void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
   void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
 
+  GroupView group() const { return {self_, promise_.epoch, electorate_, peers_}; }
   std::size_t majority() const { return electorate_.majority(); }
   Names without_self(Names names) const;
   Names others() const { return without_self(electorate_.known()); }
@@ -271,7 +289,6 @@ class Voter {
   void tick_following(const Data& data, Instant now, Actions& out);
   void tick_leading(const Data& data, Instant now, Actions& out);
   bool is_adrift(Instant now) const;
-  bool has_lost_majority(Instant now);
   void announce(Instant now, Actions& out);
   void give_up(Actions& out);
   void yield_turn(Instant now, Actions& out);
@@ -282,8 +299,6 @@ class Voter {
   void decide(const Data& data, Instant now, Actions& out);
   void lead(Instant now, Actions& out);
   void be_sure_if_complete(const Data& data);
-  bool has_promised(const Peer& peer) const;
-  void find_certain(const Data& data, Instant now);
   Answer answer(const Data& data) const;
 
   // The functions for rosters are in voter_rosters.cc.
@@ -292,11 +307,6 @@ class Voter {
   // These two return whether our roster has changed.
   bool hear_roster(const Roster& theirs, bool names_us, Actions& out);
   bool hear_list_of_old_leader(const Answered& event);
-  bool is_settled(const Data& data, const Names& next) const;
-  bool is_wish_shared(Instant now) const;
-  bool is_wish_forced(Instant now) const;
-  bool takes_over(Instant now) const { return now < takeover_until_; }
-  Names forced_voters(Instant now) const;  // empty if no list is forced
   void keep_roster(const Data& data, Instant now, Actions& out);
   void change_roster(Names voters, Instant now, Actions& out);
 
@@ -312,7 +322,6 @@ class Voter {
   std::optional<Instant> now_{};  // the time of the last call
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};
-  Instant takeover_until_{};
   Instant listens_until_{};
   Epoch seen_{};                         // the highest epoch that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
@@ -320,21 +329,30 @@ class Voter {
   Names elected_by_;                     // the list in which the votes were counted
   Rank wanted_{};                        // while fetching: the rank to reach
   std::string source_;                   // while fetching: the voter that has that rank
-  Instant stood_at_{}, asked_at_{}, linked_at_{}, led_at_{};
+  Instant stood_at_{}, asked_at_{}, linked_at_{};
   // While this voter is not sure: the rank that the leader had after our restart.
   std::optional<Rank> complete_from_{};
-  // The following members are used while this node leads.
-  std::optional<std::int64_t> marker_end_{};
-  std::int64_t certain_ = 0;
-  Instant certain_at_{};  // when certain_ last advanced, or nothing was left to confirm
-  Instant announced_at_{};
-  Instant followed_at_{};     // when a majority was last in touch
-  Instant replicated_at_{};   // when a majority last had replication links
-  bool was_settled_ = false;  // whether the present roster has been settled
-  // The writes that became certain under earlier rosters end at or before this offset.
-  std::optional<std::int64_t> roster_from_{};
-  Names earlier_voters_;  // the voters before the last change in this epoch
+  Instant announced_at_{};  // while leading
+  Term term_;
+  ForcedVoters forced_;
   Peers peers_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class Voter::Invariants {
+ public:
+  Invariants(const Voter& voter, const Data& data, const Actions& out);
+  void check() const;
+
+ private:
+  bool has_majority_of(const Names& voters, std::int64_t offset) const;
+
+  const Voter& voter_;
+  const Data& data_;
+  const NewActions<Action> actions_;
+  const Promise promise_;
+  const std::int64_t certain_;
+  const Names voters_;  // empty unless it was the leader
 };
 
 const char* to_string(Voter::State state);

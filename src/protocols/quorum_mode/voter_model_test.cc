@@ -27,8 +27,8 @@ struct VoterMemory {
     add(int(voter.is_sure_));
     add(int(voter.wants_to_lead_));
     add(number(voter.seen_));
-    add(voter.certain_);
-    add(voter.marker_end_.value_or(-1));
+    add(voter.certain());
+    add(voter.term_.marker_end().value_or(-1));
     if (voter.state_ == Voter::State::fetching) {
       add(number(voter.wanted_.epoch));
       add(voter.wanted_.offset);

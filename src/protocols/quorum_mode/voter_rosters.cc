@@ -90,45 +90,10 @@ bool Voter::is_left_out() const {
 
 // ---- Wishes.
 
-// Whether our wish names this node, and all voters that it names have the same wish.
-bool Voter::is_wish_shared(Instant now) const {
-  const Names& wish = electorate_.wish();
-  return has_name(wish, self_) && std::ranges::all_of(wish, [&](const std::string& voter) {
-           const Answer* const its = peers_.recent_answer(voter, now);
-           return voter == self_ || (its != nullptr && are_same(its->voters, wish));
-         });
-}
-
-// Whether the wish is shared, all voters that it names have promised, and the voters that it leaves
-// out are silent.
-bool Voter::is_wish_forced(Instant now) const {
-  const auto agrees = [&](const std::string& voter) {
-    return has_name(electorate_.wish(), voter) ? votes_.contains(voter)
-                                               : peers_.recent_answer(voter, now) == nullptr;
-  };
-  return now - stood_at_ > peers_.silence_max() && is_wish_shared(now) &&
-         std::ranges::all_of(electorate_.known(), agrees);
-}
-
 void Voter::handle(const TakeoverOrdered&, const Data& data, Instant now, Actions& out) {
   if (state_ == State::leading) return;
-  takeover_until_ = now + kTakeoverLasts + circumstances_.slowness;
+  forced_.take_over_until(now + kTakeoverLasts + circumstances_.slowness);
   if (state_ == State::following) ask(data, now, out);
-}
-
-// A takeover never leaves out a voter that answers, because that voter may have more data.
-Names Voter::forced_voters(Instant now) const {
-  if (is_wish_forced(now)) return electorate_.wish();
-  if (!takes_over(now) || now - stood_at_ <= peers_.silence_max()) return {};
-  Names present{self_};
-  for (const std::string& voter : others()) {
-    if (votes_.contains(voter)) {
-      present.push_back(voter);
-    } else if (peers_.recent_answer(voter, now) != nullptr) {
-      return {};
-    }
-  }
-  return present;
 }
 
 std::string Voter::objection_to(const Names& wanted, const Data& data, Instant now) const {
@@ -143,7 +108,7 @@ std::string Voter::objection_to(const Names& wanted, const Data& data, Instant n
                        promise_.candidate);
   if (!leads) return "";
   // Undoing the last change is safe before it has settled, because no third list is involved.
-  if (!is_settled(data, wanted) && !are_same(wanted, earlier_voters_))
+  if (!term_.is_settled(group(), data.is_stored, wanted) && !term_.is_undone_by(wanted))
     return "a majority of the voters has a different list or lacks data; wait until the last "
            "change or election has reached them";
   const auto present = std::ranges::count_if(wanted, [&](const std::string& voter) {
@@ -164,41 +129,18 @@ void Voter::handle(const VotersOrdered& event, const Data&, Instant now, Actions
 
 // ---- Leading.
 
-// Voters whose version predates rosters do not store them. They report the list that the operator
-// has set on them, which may already be `next`. They count only when a change to `next` is being
-// checked.
-bool Voter::is_settled(const Data& data, const Names& next) const {
-  if (certain_ == 0 || !roster_from_ || !data.is_stored) return false;
-  if (was_settled_) return true;  // even if a voter has left the group since then
-  const Roster& ours = electorate_.roster();
-  const auto holders = std::ranges::count_if(voters(), [&](const std::string& voter) {
-    if (voter == self_) return true;
-    const auto peer = peers_.all().find(voter);
-    if (peer == peers_.all().end() || !peer->second.answer) return false;
-    const Answer& its = *peer->second.answer;
-    if (its.promised.epoch != promise_.epoch) return false;
-    if (peer->second.confirmed < *roster_from_) return false;
-    if (!its.roster)
-      return !next.empty() && (are_same(its.voters, ours.voters) || are_same(its.voters, next));
-    return its.roster->group == ours.group && !ours.is_newer_than(*its.roster);
-  });
-  return static_cast<std::size_t>(holders) >= majority();
-}
-
 void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
-  // The offset is not recorded at the change itself, because the driver releases replies under the
-  // earlier roster until it has seen the change.
-  if (!roster_from_ && marker_end_) roster_from_ = data.rank.offset;
-  was_settled_ = was_settled_ || is_settled(data, {});
+  term_.watch_roster(group(), data.rank.offset, data.is_stored);
   if (!electorate_.roster().is_bound && !electorate_.roster().group.empty() &&
-      is_settled(data, {})) {
+      term_.is_settled(group(), data.is_stored, {})) {
     electorate_.bind();
     announce(now, out);
     out.emplace_back(Persist{promise_});
     return;
   }
   std::vector<Names> wishes;
-  if (electorate_.is_ordered() || is_wish_shared(now)) wishes.push_back(electorate_.wish());
+  if (electorate_.is_ordered() || is_wish_shared(group(), now))
+    wishes.push_back(electorate_.wish());
   for (const std::string& voter : voters()) {
     const Answer* const its = peers_.recent_answer(voter, now);
     if (its != nullptr && its->is_ordered && its->roster == electorate_.roster())
@@ -210,17 +152,12 @@ void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
 }
 
 void Voter::change_roster(Names wanted, Instant now, Actions& out) {
-  // If this change undoes the previous one, forget the list in between, so that it cannot be
-  // restored without the check.
-  earlier_voters_ = are_same(wanted, earlier_voters_) ? Names() : voters();
+  term_.on_roster_change(voters(), wanted, now);
   // The confirmations of a new voter have not counted so far, so its silence begins now. Writes
   // wait for it, and are not refused.
   for (const std::string& voter : wanted)
     if (!electorate_.has(voter)) peers_.all()[voter].confirmed_at = now;
   electorate_.issue_roster(promise_.epoch, std::move(wanted));
-  roster_from_.reset();
-  was_settled_ = false;
-  followed_at_ = replicated_at_ = now;
   out.emplace_back(LogLine{LogLevel::notice, "The voters are " + to_text(voters())});
   announce(now, out);
   out.emplace_back(Persist{promise_});

@@ -70,6 +70,7 @@ Result<> Failover::begin(const Request& request, bool is_primary, const View& no
 }
 
 void Failover::on(const Event& event, const View& node, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, &event, node, out);
   if (!is_on()) return;  // late news
   std::visit(
       overloaded{
@@ -97,6 +98,7 @@ void Failover::on(const Event& event, const View& node, Instant now, Actions& ou
 }
 
 void Failover::tick(const View& node, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, nullptr, node, out);
   if (state_ == State::waiting_for_sync) return look_for_successor(node, now, out);
   if (state_ == State::in_progress && !was_asked_ && now >= deadline_)
     abort("the replica cannot be reached", now, out);

@@ -24,8 +24,10 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
@@ -72,8 +74,9 @@ using Actions = std::vector<Action>;
 class Failover {
  public:
   enum class State : std::uint8_t { idle, waiting_for_sync, in_progress };
-  static constexpr Duration kRequestPeriod = 1s;
+  static constexpr Duration kRequestPeriod = quorum::kAckPeriod;
   static constexpr Duration kReachMax = 10s;  // to ask the target, once it has all
+  static_assert(kReachMax > 2 * quorum::kReplicaRetry, "the target must get several attempts");
   // Writers are not paused for a replica that is further behind than this, unless it stops catching
   // up.
   static constexpr std::int64_t kNearBytes = 256 * 1024;
@@ -90,6 +93,8 @@ class Failover {
   bool is_on() const { return state_ != State::idle; }
 
  private:
+  class Invariants;
+
   const failover::Replica* successor(const failover::Replicas& all, std::int64_t wanted) const;
   void look_for_successor(const failover::View& node, Instant now, failover::Actions& out);
   void pause_when_near(const failover::View& node, Instant now, failover::Actions& out);
@@ -109,6 +114,22 @@ class Failover {
   Instant next_request_{};
   Instant pause_at_{};  // even if no replica is near
   Instant paused_since_{};
+};
+
+// The invariants above, as checks (invariants.cc). The event is null for a tick.
+class Failover::Invariants {
+ public:
+  Invariants(const Failover& core, const failover::Event* event, const failover::View& node,
+             const failover::Actions& out)
+      : core_(core), event_(event), node_(node), actions_(out), was_on_(core.is_on()) {}
+  void check() const;
+
+ private:
+  const Failover& core_;
+  const failover::Event* event_;
+  const failover::View& node_;
+  NewActions<failover::Action> actions_;
+  bool was_on_;
 };
 
 // The names that INFO shows.

@@ -10,7 +10,8 @@ namespace banyan::replication {
 using State = Leadership::State;
 
 namespace {
-constexpr Duration kForgetAfter = 60s;       // a Sentinel that is gone
+constexpr Duration kForgetAfter = 60s;  // a Sentinel that is gone
+static_assert(kForgetAfter > quorum::kLeaseMax, "a Sentinel counts while its lease lasts");
 constexpr std::size_t kSentinelsMax = 1000;  // limits what clients can make us remember
 constexpr int kClockError = 50;              // a fiftieth: how much faster another clock may go
 }  // namespace
@@ -59,6 +60,7 @@ void Leadership::follow() {
 }
 
 void Leadership::hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now) {
+  const AfterStep<Invariants> checked(*this, now);
   if (!is_primary_) return;
   if (!heard_.contains(sentinel) && heard_.size() == kSentinelsMax) return;
   Heard& heard = heard_[sentinel];
@@ -114,6 +116,7 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
 }
 
 void Leadership::tick(Instant now, std::vector<LogLine>& out) {
+  const AfterStep<Invariants> checked(*this, now);
   // A silent Sentinel may know of more voters than the others. That counts until they are a
   // majority even of those: then they know of a later change.
   const Duration memory = is_on() && now < until_ ? length_ : kForgetAfter;

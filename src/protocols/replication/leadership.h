@@ -25,7 +25,10 @@
 #include <string>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
+#include "protocols/replication/safekeeping.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
@@ -41,11 +44,11 @@ class Leadership {
     handover,  // the previous primary stopped, and handed over the role with its lease
   };
   // How long replicas may take to reconnect and report their offsets.
-  static constexpr Duration kAskMin = 1500ms;
-  // After a handover, the first lease is longer by this much. That covers the time until the
-  // Sentinels are free to grant a new lease and have done so.
-  static constexpr Duration kHandoverMore = 2s;
+  static constexpr Duration kAskMin = quorum::kRestartWait;
+  static constexpr Duration kHandoverMore = quorum::kHandoverLeaseMore;
   static constexpr Duration kClaimLasts = 15s;
+  static_assert(kClaimLasts > 2 * Safekeeping::kFoundWithin,
+                "a replica that refuses must be able to renew its claim");
 
   // A length of 0 turns leases off.
   void set_length(Duration length, Instant now);
@@ -71,6 +74,8 @@ class Leadership {
   }
 
  private:
+  class Invariants;
+
   struct Heard {
     Instant stamp{}, at{};
     std::size_t voters = 0;
@@ -88,6 +93,17 @@ class Leadership {
   State told_ = State::off;  // the state that was last logged
   bool told_lease_ = false;
   std::map<std::string, Heard> heard_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class Leadership::Invariants {
+ public:
+  Invariants(const Leadership& core, Instant now) : core_(core), now_(now), until_(core.until_) {}
+  void check() const;
+
+ private:
+  const Leadership& core_;
+  Instant now_, until_;
 };
 
 const char* to_string(Leadership::State state);

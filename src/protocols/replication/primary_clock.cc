@@ -28,6 +28,7 @@ void PrimaryClock::on(const Event& event, Instant now, Actions&) {
 }
 
 void PrimaryClock::tick(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, out);
   if (!is_primary_) return;
   if (replicas_ > 0) {
     if (is_paused_ || now - last_ping_ < settings_.ping_period) return;

@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/time.h"
 #include "protocols/replication/replica_feed.h"
 #include "protocols/replication/types.h"
@@ -55,6 +56,8 @@ class PrimaryClock {
   void set_settings(Settings settings) { settings_ = settings; }
 
  private:
+  class Invariants;
+
   Settings settings_;
   bool is_primary_ = true;
   bool is_paused_ = false;
@@ -62,6 +65,18 @@ class PrimaryClock {
   std::size_t replicas_ = 0;
   Instant alone_since_{};
   Instant last_ping_{};
+};
+
+// The invariants above, as checks (invariants.cc).
+class PrimaryClock::Invariants {
+ public:
+  Invariants(const PrimaryClock& core, const primary_clock::Actions& out)
+      : core_(core), actions_(out) {}
+  void check() const;
+
+ private:
+  const PrimaryClock& core_;
+  NewActions<primary_clock::Action> actions_;
 };
 
 // min-replicas-to-write and min-replicas-max-lag. Either being 0 turns the rule off.

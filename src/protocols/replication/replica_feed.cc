@@ -64,6 +64,7 @@ bool ReplicaFeed::has_same_name_as(const ReplicaFeed& other) const {
 }
 
 void ReplicaFeed::on(const Event& event, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, event, out);
   if (state_ == State::gone) return;  // what a connection that we cut still had to say
   std::visit([&](const auto& e) { handle(e, now, out); }, event);
 }

@@ -28,7 +28,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/replication/psync.h"
 #include "protocols/replication/replconf.h"
 #include "protocols/replication/types.h"
@@ -129,8 +131,9 @@ class ReplicaFeed {
     online,
     gone,
   };
-  static constexpr Duration kKeepAlivePeriod = 1s;
+  static constexpr Duration kKeepAlivePeriod = quorum::kAckPeriod;
   static constexpr Duration kDoubtMax = 10s;  // then it is cut off
+  static_assert(kDoubtMax > 2 * quorum::kAckPeriod, "a live replica must be able to end the doubt");
 
   explicit ReplicaFeed(std::string peer_ip) : peer_ip_(std::move(peer_ip)) {}
 
@@ -153,6 +156,8 @@ class ReplicaFeed {
   bool has_same_name_as(const ReplicaFeed& other) const;
 
  private:
+  class Invariants;
+
   void handle(const feed::ReplConf& event, Instant now, feed::Actions& out);
   void handle(const feed::Psync& event, Instant now, feed::Actions& out);
   void handle(const feed::Sync& event, Instant now, feed::Actions& out);
@@ -190,6 +195,26 @@ class ReplicaFeed {
   Instant ack_time_{};
   Instant keep_alive_time_{};
   std::optional<Instant> stuck_since_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class ReplicaFeed::Invariants {
+ public:
+  Invariants(const ReplicaFeed& core, const feed::Event& event, const feed::Actions& out)
+      : core_(core),
+        event_(event),
+        actions_(out),
+        state_(core.state_),
+        acked_(core.acked_),
+        fsynced_(core.fsynced_) {}
+  void check() const;
+
+ private:
+  const ReplicaFeed& core_;
+  const feed::Event& event_;
+  NewActions<feed::Action> actions_;
+  State state_;
+  std::int64_t acked_, fsynced_;
 };
 
 const char* to_string(ReplicaFeed::State state);

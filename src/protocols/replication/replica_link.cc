@@ -43,10 +43,12 @@ bool ReplicaLink::has_snapshot() const {
 }
 
 void ReplicaLink::on(const Event& event, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, &event, now, out);
   std::visit([&](const auto& e) { handle(e, now, out); }, event);
 }
 
 void ReplicaLink::tick(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, nullptr, now, out);
   switch (state_) {
     case State::none:
       return;

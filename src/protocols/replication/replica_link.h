@@ -10,7 +10,8 @@
 //              the link: PSYNC asks to continue from there. nullopt: no primary knows the data.
 // Invariants   The position changes by four events only: StreamApplied (a whole command took
 //              effect), SnapshotLoaded (the new data is complete), OldDataDropped, and a change of
-//              role. A sync that fails earlier leaves data and position as they were.
+//              role. A sync that fails earlier leaves data and position as they were. +CONTINUE may
+//              give the position a new id.
 //              After a *fault* (a write of the primary that failed here) only a snapshot brings the
 //              link up again, so the failed write is never acknowledged.
 //              Two attempts to connect are at least kRetryPause apart, unless REPLICAOF changes
@@ -29,7 +30,9 @@
 #include <optional>
 #include <string>
 
+#include "base/after_step.h"
 #include "base/time.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/replication/handshake.h"
 #include "protocols/replication/link_trouble.h"
 #include "protocols/replication/safekeeping.h"
@@ -41,12 +44,14 @@ class ReplicaLink {
  public:
   using State = LinkState;
   using Settings = LinkSettings;
-  static constexpr Duration kRetryPause = 1s;
+  static constexpr Duration kRetryPause = quorum::kReplicaRetry;
   // Each snapshot costs the primary much. While they are of no use, the pause between them doubles.
   static constexpr Duration kUselessPauseMax = 30s;
   // What Banyan lacks does not go away by itself, so the pauses after that are much longer.
   static constexpr Duration kUnknownPauseMin = 15s, kUnknownPauseMax = 300s;
-  static constexpr Duration kAckPeriod = 1s;
+  static_assert(kRetryPause < kUselessPauseMax && kUselessPauseMax < kUnknownPauseMax,
+                "the pauses grow");
+  static constexpr Duration kAckPeriod = quorum::kAckPeriod;
 
   explicit ReplicaLink(Settings settings) : settings_(std::move(settings)) {}
 
@@ -64,6 +69,7 @@ class ReplicaLink {
   const Safekeeping& safekeeping() const { return safekeeping_; }
 
   State state() const { return state_; }
+  bool is_up() const { return state_ == State::streaming; }
   bool wants_lines() const;
   const std::optional<Address>& primary() const { return primary_; }
   const std::optional<Position>& position() const { return position_; }
@@ -82,6 +88,8 @@ class ReplicaLink {
   std::int64_t snapshot_received() const { return snapshot_received_; }
 
  private:
+  class Invariants;
+
   void handle(const link::TopologyChanged& event, Instant now, link::Actions& out);
   void handle(const link::Connected& event, Instant now, link::Actions& out);
   void handle(const link::ConnectFailed& event, Instant now, link::Actions& out);
@@ -136,6 +144,30 @@ class ReplicaLink {
   std::int64_t snapshot_length_ = 0, snapshot_received_ = 0;
   Instant next_attempt_{}, last_io_{}, last_ack_{};  // a newline counts as one
   std::optional<Instant> down_since_;
+};
+
+// The invariants above, as checks (invariants.cc). The event is null for a tick.
+class ReplicaLink::Invariants {
+ public:
+  Invariants(const ReplicaLink& core, const link::Event* event, Instant now,
+             const link::Actions& out)
+      : core_(core),
+        event_(event),
+        now_(now),
+        actions_(out),
+        position_(core.position_),
+        was_replacing_(core.is_replacing_),
+        next_attempt_(core.next_attempt_) {}
+  void check() const;
+
+ private:
+  const ReplicaLink& core_;
+  const link::Event* event_;
+  Instant now_;
+  NewActions<link::Action> actions_;
+  std::optional<Position> position_;
+  bool was_replacing_;
+  Instant next_attempt_;
 };
 
 const char* to_string(ReplicaLink::State state);

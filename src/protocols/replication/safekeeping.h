@@ -1,7 +1,7 @@
-// Safekeeping: one node's part in the rule for which copy wins (docs/protocols/replication.md). As
-// a replica, the node refuses a snapshot that lacks its writes, for as long as a failover could
-// still promote it. As a restarted primary, it steps down for a replica that has all of its writes
-// and more.
+// Safekeeping: one node's part in the rule for which copy wins
+// (docs/internals/protocols/replication.md). As a replica, the node refuses a snapshot that lacks
+// its writes, for as long as a failover could still promote it. As a restarted primary, it steps
+// down for a replica that has all of its writes and more.
 //
 // Vocabulary   A node is *watched* while a failover is possible, which means that Sentinels monitor
 //              it or did so before its start, or that it is in a cluster. A watched replica that
@@ -17,6 +17,7 @@
 
 #include "base/time.h"
 #include "protocols/quorum/history.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
@@ -25,6 +26,8 @@ class Safekeeping {
  public:
   static constexpr Duration kFoundWithin = 5s;  // time for Sentinels to reconnect after a start
   static constexpr Duration kFailoverTimeout = 30s;
+  static_assert(kFoundWithin > quorum::kRestartWait && kFoundWithin < kFailoverTimeout,
+                "a replica must refuse until its primary has decided");
   struct Refusal {
     Instant since;
     bool is_of_other_group = false;  // the refused snapshot belongs to another group

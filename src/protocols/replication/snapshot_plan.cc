@@ -26,10 +26,12 @@ const char* to_string(State state) {
 }
 
 void SnapshotPlan::on(const Event& event, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, &event, now, out);
   std::visit([&](const auto& e) { handle(e, now, out); }, event);
 }
 
 void SnapshotPlan::tick(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, nullptr, now, out);
   switch (state_) {
     case State::running:
       return;

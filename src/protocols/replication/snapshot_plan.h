@@ -22,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/time.h"
 #include "protocols/replication/replconf.h"
 #include "protocols/replication/replica_feed.h"
@@ -87,6 +88,8 @@ class SnapshotPlan {
   const std::vector<ReplicaId>& running_for() const { return members_; }
 
  private:
+  class Invariants;
+
   struct Waiting {
     plan::ReplicaWaiting replica;
     Instant since;
@@ -112,6 +115,28 @@ class SnapshotPlan {
   bool other_walk_ = false;
   int failures_ = 0;
   Instant resume_at_{};
+};
+
+// The invariants above, as checks (invariants.cc). The event is null for a tick.
+class SnapshotPlan::Invariants {
+ public:
+  Invariants(const SnapshotPlan& core, const plan::Event* event, Instant now,
+             const plan::Actions& out)
+      : core_(core),
+        event_(event),
+        now_(now),
+        actions_(out),
+        state_(core.state_),
+        waiting_(core.waiting_) {}
+  void check() const;
+
+ private:
+  const SnapshotPlan& core_;
+  const plan::Event* event_;
+  Instant now_;
+  NewActions<plan::Action> actions_;
+  State state_;
+  std::vector<Waiting> waiting_;
 };
 
 const char* to_string(SnapshotPlan::State state);

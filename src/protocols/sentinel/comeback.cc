@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocols/quorum/refusals.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
@@ -13,7 +15,9 @@ namespace {
 using State = Failover::State;
 constexpr Duration kOrderPause = 50ms;  // to an old primary that does not follow yet
 constexpr Duration kReplyMax = 300ms;   // for the first answers on a new connection
-constexpr Duration kSwitchMax = 1s;     // from the end of a process to its successor
+constexpr Duration kSwitchMax = quorum::kReplacedWithin;
+static_assert(quorum::kRestartMax + kReplyMax < kSwitchMax,
+              "a restarted primary must be recognised in time");
 
 // When a process ends, its replicas lose the link at once. If one has a link again, it has reached
 // the process before us.

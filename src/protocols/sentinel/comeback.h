@@ -11,13 +11,14 @@
 // Threads      None.
 #pragma once
 
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/group.h"
 
 namespace banyan::sentinel {
 
 using quorum::kRestartMax;
 // For so long a client that asks for the primary may have to wait until it is known.
-inline constexpr Duration kAnswerMax = 1s;
+inline constexpr Duration kAnswerMax = quorum::kReplacedWithin;
 
 // The primary answers again, and has its data.
 bool has_returned(const Group& group);

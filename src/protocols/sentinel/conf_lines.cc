@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "config/typed_line.h"
 #include "config/words.h"
+#include "protocols/quorum/timing.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 using config::RawLine;
 using Words = std::vector<std::string>;
 
-constexpr std::int64_t kLeaseMsMax = 10'000;
+constexpr std::int64_t kLeaseMsMax = quorum::kLeaseMax / 1ms;
 
 Result<int> parse_port(const std::string& text) {
   const auto port = parse_int(text);

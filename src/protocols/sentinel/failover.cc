@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/comeback.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/handover.h"
@@ -20,9 +21,12 @@ namespace {
 using Next = HandoverVerdict::Next;
 using State = Failover::State;
 constexpr Duration kFreshInfoWait = 200ms;  // for offsets as they are at the election
-constexpr Duration kPromotionPoll = 100ms, kPromotionRush = 200ms;
+constexpr Duration kPromotionPoll = quorum::kTick, kPromotionRush = 200ms;
 constexpr Duration kRepeatPause = 1s;   // before the order to the chosen replica is repeated
 constexpr Duration kAttemptPause = 5s;  // behind an attempt that failed
+static_assert(kFreshInfoWait + kRepeatPause < kTurnedFor / 2,
+              "the order to promote must be repeatable while the votes count");
+static_assert(kAttemptPause > kTurnedFor, "the old primary can get a lease between two attempts");
 
 [[maybe_unused]] bool may_enter(State from, State to) {
   switch (to) {

@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "protocols/quorum/epoch_reserve.h"
 #include "protocols/quorum/opinions.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/configuration.h"
 #include "protocols/sentinel/info.h"
 #include "protocols/sentinel/link_health.h"
@@ -26,7 +27,7 @@
 namespace banyan::sentinel {
 
 // For so long after a primary is back, another Sentinel may still be replacing it.
-inline constexpr Duration kSettled = 100ms;
+inline constexpr Duration kSettled = quorum::kTick;
 
 // What lies between us and a server, which decides whether a closed link ends a lease (lease.h).
 struct Route {

@@ -13,6 +13,9 @@ namespace banyan::sentinel {
 
 inline constexpr Duration kHandoverMax = 5s;  // for which the primary may hold up its writers
 inline constexpr Duration kMuteAfter = 2s;    // without an answer from the primary
+static_assert(
+    Periods().ping < kMuteAfter && kMuteAfter < kHandoverMax,
+    "a primary that answers is never mute, and a mute one is noticed during the handover");
 
 Duration handover_max(const Group& group);
 // The group's own primary does not answer, although it may not count as down yet.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocols/quorum/timing.h"
+#include "protocols/quorum/vanishing.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/loading.h"
 #include "protocols/sentinel/monitoring.h"
@@ -10,13 +12,19 @@
 namespace banyan::sentinel {
 namespace {
 
-constexpr int kRenewals = 5;          // in the length of a lease
-constexpr Duration kQuestion = 1s;    // to a server that needs none or does not answer
-constexpr Duration kProbe = 200ms;    // to a leader of voters: only traffic shows that it vanished
-constexpr Duration kRelease = 100ms;  // to a holder that may not need its lease any more
+constexpr int kRenewals = 5;        // in the length of a lease
+constexpr Duration kQuestion = 1s;  // to a server that needs none or does not answer
+constexpr Duration kProbe = 200ms;  // to a leader of voters: only traffic shows that it vanished
+constexpr Duration kRelease = quorum::kTick;  // to a holder that may not need its lease
 // In this time other Sentinels answer our first hello, if they know of a later primary.
 constexpr Duration kObjectionTime = 300ms;
-constexpr Duration kLengthMax = 10s;  // that a server may make us promise
+constexpr Duration kLengthMax = quorum::kLeaseMax;  // that a server may make us promise
+static_assert(4 * kProbe < quorum::kVanishedAfter,
+              "a leader that vanishes must miss several probes");
+static_assert(kObjectionTime + quorum::kTick < quorum::kRestartWait,
+              "a restarted primary must get its lease within its wait");
+static_assert(kObjectionTime < quorum::kHandoverLeaseMore,
+              "a successor must get its lease before the inherited one ends");
 
 // The primary that clients are told.
 Peer& named_primary(Group& group) {

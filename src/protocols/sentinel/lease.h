@@ -1,5 +1,5 @@
 // Lease: what a Sentinel promises to a Banyan primary that accepts writes only while Sentinels
-// support it (docs/protocols/leadership.md).
+// support it (docs/internals/protocols/leadership.md).
 //
 // Vocabulary   A *stamp* is the primary's own time, from its last answer. A Sentinel that returns
 //              the stamp gives a lease, and is *bound* for the length of the lease, from when the

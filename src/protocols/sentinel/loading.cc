@@ -4,12 +4,16 @@
 
 #include <algorithm>
 
+#include "protocols/quorum/timing.h"
+
 namespace banyan::sentinel {
 namespace {
 
 // Within this time we reach a member that runs, and a member that has loaded its files reaches its
-// primary. It is less than a restarted primary waits by itself.
-constexpr Duration kContactTime = 1200ms;
+// primary.
+constexpr Duration kContactTime = quorum::kReplicasKnown;
+static_assert(kContactTime < quorum::kRestartWait,
+              "the primary must hear of a loading member before it serves");
 
 bool loads_files(const Peer& peer) {
   return peer.info && peer.info->is_loading && !peer.info->is_syncing &&

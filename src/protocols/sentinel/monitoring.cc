@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/hello.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/link_checks.h"
@@ -15,8 +16,9 @@ namespace {
 
 constexpr std::size_t kReplicasMax = 10'000;  // what INFO may make us remember
 // A refused connection is retried soon, to find out whether the process has ended or only restarts.
-constexpr Duration kRefusedPause = 20ms, kRefusedPauses = 30s;
+constexpr Duration kRefusedPause = quorum::kUrgentTick, kRefusedPauses = 30s;
 constexpr Duration kLostMax = 3s;  // since its last sign of life
+static_assert(kLostMax > 2 * Periods().ping, "one lost PING is not a lost server");
 
 bool is_urgent(const Group& group, const Peer& peer, const Step& step) {
   const bool in_trouble = group.primary.is_down() || group.agreed_down_since ||

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "protocols/quorum/refusals.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
@@ -14,10 +16,12 @@ namespace banyan::sentinel {
 namespace {
 
 constexpr Duration kRefusedMin = 50ms;
-constexpr Duration kUrgentPause = 100ms;
-constexpr Duration kUrgentFor = 1s;  // a primary is down, and the others are about to notice
+static_assert(kRefusedMin > 2 * quorum::kUrgentTick && kRefusedMin < quorum::kRestartMax,
+              "several refusals count, and the election runs while a restart is awaited");
+constexpr Duration kUrgentPause = quorum::kTick;
+constexpr Duration kUrgentFor = quorum::kReplacedWithin;  // the others are about to notice
 // A successor's first lease is over by then, and a leader has had time to announce it.
-constexpr Duration kHandedOverMin = 4s;
+constexpr Duration kHandedOverMin = 2 * quorum::kHandoverLeaseMore;
 
 // If we never reached its process, that may not have started yet.
 bool is_gone(const Group& group, const Peer& peer) { return peer.info && has_ended(group, peer); }

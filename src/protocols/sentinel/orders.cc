@@ -53,12 +53,14 @@ std::string reason_to_force(Group& group, const Step& step) {
 }  // namespace
 
 void Sentinel::introduce_groups(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   for (const Group& group : groups_) introduce(group, step);
 }
 
 Result<> Sentinel::monitor(const GroupConfiguration& group, Instant now, Actions& out) {
   if (find_group(group.settings.name)) return fail("Duplicate master name.");
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   add_group(group, step);
   // Before the group was removed, we may have voted in it.
@@ -72,6 +74,7 @@ Result<> Sentinel::monitor(const GroupConfiguration& group, Instant now, Actions
 Result<> Sentinel::remove(const std::string& name, Instant now, Actions& out) {
   Group* group = find_group(name);
   if (!group) return fail("No such master with that name");
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   step.announce(Level::warning, "-monitor", *group);
   group->for_each_peer([&](Peer& peer) { drop_links(peer, step); });
@@ -92,6 +95,7 @@ Result<> Sentinel::fail_over(const std::string& name, Manner manner, Instant now
   if (is_coordinated && group->primary.missing_rights.contains("+failover"))
     return fail(fmt::format("The user {} lacks the permission +failover on the primary",
                             group->settings.auth_user));
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   const bool is_plain = manner == Manner::plain;
   const std::string reason = is_plain ? reason_to_force(*group, step) : "";
@@ -124,6 +128,7 @@ Result<> Sentinel::set(const std::string& name, std::span<const GroupOption> opt
       return fail(fmt::format("Invalid argument '{}' for SENTINEL SET '{}'", option.values.back(),
                               option.name));
   }
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   const bool is_new_user = settings.auth_user != group->settings.auth_user ||
                            settings.auth_pass != group->settings.auth_pass;
@@ -141,6 +146,7 @@ Result<> Sentinel::set(const std::string& name, std::span<const GroupOption> opt
 }
 
 std::size_t Sentinel::reset(Bytes pattern, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   std::size_t count = 0;
   for (Group& group : groups_) {
@@ -167,6 +173,7 @@ std::size_t Sentinel::reset(Bytes pattern, Instant now, Actions& out) {
 }
 
 quorum::Promises::Number Sentinel::save(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   const auto number = self_.promises.make();
   end_step(step);
@@ -174,6 +181,7 @@ quorum::Promises::Number Sentinel::save(Instant now, Actions& out) {
 }
 
 void Sentinel::configure(const Configuration& general, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   const bool is_new_user = general.user != self_.user || general.password != self_.password;
   general_ = general;

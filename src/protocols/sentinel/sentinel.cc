@@ -18,28 +18,11 @@
 namespace banyan::sentinel {
 namespace {
 
-constexpr Duration kDeaf = 1s;  // after such a gap, what others said is forgotten
-
-// These hold between any two steps.
-void check_invariants([[maybe_unused]] const Group& group, [[maybe_unused]] const Step& step) {
-#ifndef NDEBUG
-  const Failover& failover = group.failover;
-  CHECK(group.ballot.last().epoch <= step.self.current_epoch);
-  if (failover.state == Failover::State::none) {
-    CHECK(failover.promoted == 0);
-  } else {
-    // A failover lasts only while our last vote is for ourselves, in an epoch that is new.
-    CHECK((group.ballot.last() == quorum::Vote{failover.epoch, step.self.run_id}));
-    CHECK(failover.epoch > step.self.covered_at_start);
-  }
-  CHECK(group.primary.kind == Peer::Kind::primary);
-  for (const Peer& replica : group.replicas)
-    CHECK(replica.kind == Peer::Kind::replica && replica.address != group.primary.address);
-  // We are never bound to a server that we have turned against.
-  const Lease& lease = group.lease;
-  CHECK(lease.holder != lease.against || step.now >= std::min(lease.until, lease.turned_until));
-#endif
-}
+static_assert(quorum::kDeaf < Periods().tilt_trigger, "opinions are forgotten before TILT begins");
+static_assert(Periods().ping < Periods().publish && Periods().publish < Periods().info,
+              "the periods grow");
+static_assert(Periods().tilt > Periods().info, "every server must be seen anew before TILT ends");
+static_assert(Periods().default_down_after == GroupSettings::kDownAfter, "there is one default");
 
 }  // namespace
 
@@ -84,12 +67,14 @@ void Sentinel::add_group(const GroupConfiguration& configuration, Step& step) {
 }
 
 void Sentinel::on(const Event& event, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   std::visit([&](const auto& e) { handle(e, step); }, event);
   end_step(step);
 }
 
 void Sentinel::tick(Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this);
   Step step{advance_clock(now, out), self_, out};
   for (Group& group : groups_) {
     watch(group, step);
@@ -116,7 +101,7 @@ AwakeInstant Sentinel::advance_clock(Instant now, Actions& out) {
   self_.clock = now;
   const AwakeInstant awake = clock_.advance(now);
   const Duration gap = clock_.gap();
-  if (gap >= kDeaf)
+  if (gap >= quorum::kDeaf)
     for (Group& group : groups_) group.opinions.forget_all();
   if (gap >= self_.periods.tilt_trigger) {
     if (!tilted_at_) out.push_back(Announce{Level::warning, "+tilt", "#tilt mode entered"});
@@ -146,7 +131,6 @@ void Sentinel::decide(Group& group, Step& step) {
 }
 
 void Sentinel::end_step(Step& step) {
-  for (const Group& group : groups_) check_invariants(group, step);
   const auto number = self_.promises.take_write(step.now);
   if (!number) return;
   self_.reserve.on_write();

@@ -18,8 +18,10 @@
 #include <map>
 #include <span>
 
+#include "base/after_step.h"
 #include "base/result.h"
 #include "protocols/quorum/awake_clock.h"
+#include "protocols/quorum/timing.h"
 #include "protocols/sentinel/group.h"
 #include "protocols/sentinel/hello.h"
 
@@ -32,7 +34,7 @@ struct GroupOption {  // as SENTINEL SET names them
 
 class Sentinel {
  public:
-  static constexpr Duration kTick = 100ms, kUrgentTick = 20ms;
+  static constexpr Duration kTick = quorum::kTick, kUrgentTick = quorum::kUrgentTick;
 
   // `seed` must differ between Sentinels. Without `sign`, hellos are only as trustworthy as the
   // data servers that pass them on.
@@ -88,6 +90,8 @@ class Sentinel {
   quorum::Promises::Number save(Instant now, Actions& out);
 
  private:
+  class Invariants;
+
   struct Pending {  // a question whose answer has a vote that is not on disk yet
     VotePromise promise{};
     Answer answer;
@@ -122,6 +126,18 @@ class Sentinel {
   std::vector<Pending> pending_;
   quorum::AwakeClock clock_;
   std::optional<AwakeInstant> tilted_at_;
+};
+
+// The invariants above, as checks (invariants.cc).
+class Sentinel::Invariants {
+ public:
+  explicit Invariants(const Sentinel& sentinel)
+      : sentinel_(sentinel), epoch_(sentinel.self_.current_epoch) {}
+  void check() const;
+
+ private:
+  const Sentinel& sentinel_;
+  Epoch epoch_;
 };
 
 }  // namespace banyan::sentinel

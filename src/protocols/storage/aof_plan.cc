@@ -32,6 +32,7 @@ void warning(std::string text, Actions& out) {
 }  // namespace
 
 void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, &event);
   std::visit(overloaded{
                  [&](const Opened& e) {
                    state_ = State::complete;
@@ -74,6 +75,7 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
 }
 
 void AofPlan::tick(const View& view, Instant now, Actions& out) {
+  const AfterStep<Invariants> checked(*this, nullptr);
   watch_disk(view, now, out);
   if (state_ != State::off) {
     if (view.waiting_bytes() > 0) out.emplace_back(Write{});

@@ -27,6 +27,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/after_step.h"
 #include "base/log_line.h"
 #include "base/time.h"
 #include "config/choices.h"
@@ -151,6 +152,8 @@ class AofPlan {
   bool may_reply(log::Offset end, bool is_writer, const aof::View& view) const;
 
  private:
+  class Invariants;
+
   bool is_always() const { return settings_.fsync == config::FsyncPolicy::always; }
   log::Offset safe(const aof::View& view) const;
   bool is_out_of_order(const aof::View& view) const;
@@ -184,6 +187,20 @@ class AofPlan {
   std::uint64_t new_base_bytes_ = 0;  // while it is committed
   DiskWatch disk_;
   Stats stats_;
+};
+
+// The invariants above, as checks (invariants.cc). The event is null for a tick.
+class AofPlan::Invariants {
+ public:
+  Invariants(const AofPlan& plan, const aof::Event* event)
+      : plan_(plan), event_(event), state_(plan.state_), promise_(plan.promise()) {}
+  void check() const;
+
+ private:
+  const AofPlan& plan_;
+  const aof::Event* event_;
+  State state_;
+  Promise promise_;
 };
 
 }  // namespace banyan::storage
