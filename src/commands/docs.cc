@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "commands/command_names.h"
+#include "commands/syntax.h"
 
 namespace banyan::commands {
 namespace {
@@ -47,7 +48,8 @@ void render(std::string& out, const CommandSpec& spec) {
   const std::string title = title_of(spec);
   fmt::format_to(to, "\n### {}\n\n", title);
   if (spec.run != nullptr)
-    fmt::format_to(to, "    {}{}{}\n\n", title, spec.syntax.empty() ? "" : " ", spec.syntax);
+    fmt::format_to(to, "    {}{}{}\n\n", title, spec.syntax.empty() ? "" : " ",
+                   plain_syntax(spec.syntax));
   fmt::format_to(to, "{}\n", spec.summary);
   if (!spec.deprecated_since.empty()) {
     fmt::format_to(to, "Deprecated since {}", spec.deprecated_since);

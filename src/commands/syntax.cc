@@ -260,4 +260,19 @@ Result<std::vector<Argument>> parse_syntax(std::string_view syntax, int key_spec
   return Builder(key_specs).sequence(nodes);
 }
 
+std::string plain_syntax(std::string_view syntax) {
+  std::string out;
+  for (std::size_t at = 0; at < syntax.size(); ++at) {
+    if (syntax[at] != ':') {
+      out += syntax[at];
+    } else if (at + 1 < syntax.size() && syntax[at + 1] == ' ') {
+      out.erase(out.find_last_of("[<") + 1);
+      ++at;
+    } else {
+      at = std::min(syntax.find_first_of(" ]>", at), syntax.size()) - 1;
+    }
+  }
+  return out;
+}
+
 }  // namespace banyan::commands

@@ -52,4 +52,7 @@ struct Argument {
 // first, and so on; those that are too many are about the last.
 Result<std::vector<Argument>> parse_syntax(std::string_view syntax, int key_specs);
 
+// The syntax for people: without the names of blocks and the types of values.
+std::string plain_syntax(std::string_view syntax);
+
 }  // namespace banyan::commands

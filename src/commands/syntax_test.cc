@@ -30,6 +30,14 @@ std::string parsed(std::string_view syntax, int key_specs = 1) {
   return arguments ? text_of(*arguments) : "error: " + std::string(arguments.error().text());
 }
 
+TEST(SyntaxTest, the_form_for_people_has_neither_labels_nor_types) {
+  EXPECT_EQ(
+      plain_syntax("key [range: start:integer [end-unit-block: end:integer [unit: BYTE | BIT]]]"),
+      "key [start [end [BYTE | BIT]]]");
+  EXPECT_EQ(plain_syntax("GET <get-block: encoding:string offset:integer> ..."),
+            "GET <encoding offset> ...");
+}
+
 TEST(SyntaxTest, values_have_the_type_of_their_name_or_the_one_given) {
   EXPECT_EQ(parsed("key seconds value start:string"),
             "key:key:0 seconds:integer value:string start:string");
