@@ -1,8 +1,9 @@
-# The libraries of others. docs/platforms.md lists them for users, and tools/packages.txt names Debian's packages.
+# The libraries of others. docs/start/platforms.md lists them for users, and tools/packages.txt names
+# Debian's packages.
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64|arm64)$" OR
     NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
   message(FATAL_ERROR "Banyan needs 64-bit Linux on x86-64 or ARM, and this is ${CMAKE_SYSTEM_NAME} on "
-    "${CMAKE_SYSTEM_PROCESSOR}. docs/platforms.md shows how to run it in a container.")
+    "${CMAKE_SYSTEM_PROCESSOR}. docs/start/platforms.md shows how to run it in a container.")
 endif()
 include(src/base/platform.cmake)
 find_package(Threads REQUIRED)

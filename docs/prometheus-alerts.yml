@@ -1,4 +1,4 @@
-# Prometheus alert rules for Banyan. monitoring.md, in the same folder, explains how to install them.
+# Prometheus alert rules for Banyan. operation/monitoring.md explains how to install them.
 # The name of each scrape job for a Banyan program must begin with "banyan".
 groups:
   - name: banyan-targets
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: >-
             The primary {{ $labels.instance }} refuses writes with {{ $labels.err }}. Run
-            `banyan doctor` on it, and look the error code up in troubleshooting.md.
+            `banyan doctor` on it, and look the error code up in operation/troubleshooting.md.
       - alert: BanyanServerRefusesReads
         expr: banyan_refusal_info{requests="reads"}
         for: 10m
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: >-
             A failover has dropped writes of {{ $labels.instance }}, which keeps them in its data
-            directory. Recover them as troubleshooting.md describes, and then remove the files.
+            directory. Recover them as operation/troubleshooting.md describes, and then remove the files.
 
   - name: banyan-sentinels
     rules:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the transcripts tests/commands/*.test against our server with one and four workers and
 against a reference server, and through banyan-proxy. Each file gets a new server.
-Format: docs/testing/transcripts.md."""
+Format: docs/internals/testing/transcripts.md."""
 import argparse
 import os
 import re

@@ -137,7 +137,8 @@ struct alignas(64) Request final : RawRequest {
     std::string last_error = {};
     std::uint64_t map_version = 0;  // the map version used to send it, if `checks_map` is set
     std::shared_ptr<Delivery> delivery = {};  // set if `spans_sites` is
-    // If the command ran at another site, its reply waits here until the local site has its writes.
+    // If the command ran at another site, its reply waits here until the local site has received
+    // what the command wrote, but no longer than `held_until`.
     std::string held_reply = {};
     Instant held_until{};
   };

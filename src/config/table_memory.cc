@@ -34,7 +34,7 @@ constexpr Setting kTable[] = {
      .extreme = {1, 16 * 1024 * 1024},
      .summary = "The memory that the whole process may use; 0 stands for the memory of the "
                 "container or the machine. Snapshots, slot moves and replication [continue on "
-                "disk](memory.md#data-in-transit) when they would exceed it."},
+                "disk](operation/memory.md#data-in-transit) when they would exceed it."},
     {.name = "maxmemory-policy",
      .kind = choice<In<&Memory::policy>>(kPolicies),
      .summary = "Selects the keys that are evicted when `maxmemory` is reached: the least recently "

@@ -1,5 +1,6 @@
 // The core of `banyan deploy` and of the operator: it compares a description with what the members
-// report, and returns the next step. docs/protocols/deployment.md explains the order of the steps.
+// report, and returns the next step. docs/internals/protocols/deployment.md explains the order of
+// the steps.
 //
 // Invariants   A step depends on the view alone, so the caller may be killed at any time, and its
 //              successor continues. Every step may be repeated. No member that runs is stopped or

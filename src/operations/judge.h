@@ -1,6 +1,6 @@
 // The judge of a deployment: it says whether clients are served, whether they would still be served
 // after the next failure, and what is wrong. The dashboard, `banyan doctor`, `banyan deploy` and
-// the operator all print its findings. docs/troubleshooting.md lists their codes.
+// the operator all print its findings. docs/operation/findings.md lists their codes.
 //
 // Vocabulary   A machine or a zone is *critical* unless there is evidence that, after its loss,
 //              every group would have a primary that accepts writes, and a proxy would be left.

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Draws deployments, workloads and events from one seed, runs them with real programs in network
-namespaces, and checks the promises of docs/promises.md. docs/testing/chaos.md explains the tool."""
+namespaces, and checks the promises of docs/availability/promises.md.
+docs/internals/testing/chaos.md explains the tool."""
 import argparse
 import contextlib
 import itertools

@@ -1,4 +1,4 @@
-"""What each deployment promises. The table is the one in the manual, docs/promises.md."""
+"""What each deployment promises. The table is the one in the manual."""
 import re
 from dataclasses import dataclass
 from enum import Enum
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from .plan import Plan
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/promises.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/availability/promises.md"
 
 
 class Loss(Enum):

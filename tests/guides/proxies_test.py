@@ -56,7 +56,7 @@ def test_the_dashboard_and_the_proxy_replace_codis(nodes: Nodes):
     machine = Machine(reader, 1, "")
     (machine.folder / "dump.json").write_text(json.dumps({"slots": slots, "group": groups}))
     dashboard, check, proxy = (block.replace("10.0.0.1", "127.0.0.1")
-                               for block in fenced("sharded-groups.md", "From Codis"))
+                               for block in fenced("availability/sharded-groups.md", "From Codis"))
     machine.launch(dashboard)
     machine.follow(check)
     machine.launch(proxy)

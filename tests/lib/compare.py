@@ -60,7 +60,7 @@ ALLOWED_WITH_ALL = [
     Allowed("pfdebug", "-INVALIDOBJ .*", ".*",
             "Redis reads the second byte of a run that is cut off from behind the string"),
 ]
-# With Redis 8.8 and Valkey 9.1. Each has a row in docs/compatibility.md.
+# With Redis 8.8 and Valkey 9.1. Each has a row in docs/internals/details/differences.md.
 FIELD_COMMANDS = "h(p?expire(at|time)?|p?ttl|persist|getex|getdel|setex)"
 ALLOWED_WITH_CURRENT = [
     Allowed("[a-z]*scan", ".*", "-ERR invalid cursor", "Redis 7.2 takes an empty cursor for 0"),
@@ -87,7 +87,7 @@ ALLOWED = {  # by peer; "" is redis-server
 
 def parts_from_redis(command: Command, words: list[bytes]) -> bool:
     """Whether the command leaves other data in Redis 8.8 than in Banyan, or breaks its replies, for
-    a reason that docs/compatibility.md gives."""
+    a reason that the manual gives."""
     name, upper = command.name, {word.upper() for word in words}
     if name == "set" and b"GET" in upper:  # it sends the value and then an error
         return any(option.upper() in (b"IFDEQ", b"IFDNE") and len(digest) != 16

@@ -1,5 +1,6 @@
-"""Transcript files (docs/testing/transcripts.md): reading, writing replies as lines, comparing.
+"""Transcript files: reading, writing replies as lines, comparing.
 
+docs/internals/testing/transcripts.md describes the format.
 Nothing here talks to a server; tests/transcripts.py does.
 """
 import re

@@ -243,7 +243,7 @@ def test_projects_get_the_client_library_and_nothing_else(nodes: Nodes):
     tools = "g++ make cmake git pkg-config"
     machine = running(nodes, tools, "libfmt-dev", "/packages/libbanyan-dev_*.deb")
     program = fenced("client.md", "First program")[0]
-    installed, fetched = fenced("installation.md", "The client library")
+    installed, fetched = fenced("start/installation.md", "The client library")
     try:
         url = machine.root / "banyan.git"
         run(["git", "init", "-q", "--bare", "-b", "main", url], check=True)

@@ -14,11 +14,11 @@ from lib.resp import Client, Reply, encode
 from lib.sites import Sites
 from lib.table_walk import TAG, Examples, fill, is_about_data
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/compatibility.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/internals/details/differences.md"
 SECTION = PAGE.read_text().split("## Through banyan-proxy")[1].split("\n## ")[0]
 TAGS = (TAG, b"{u12}")  # Each topology keeps them apart.
 CALL = "return redis.pcall(unpack(ARGV))"
-# Each refusal, with the words in which docs/compatibility.md announces it.
+# Each refusal, with the words in which the manual announces it.
 REFUSALS = {
     "CROSSSLOT": "cause `CROSSSLOT`",
     "concerns all servers": "commands for all servers cannot be part of a transaction",

@@ -1,4 +1,4 @@
-"""The log contains the phrases that docs/compatibility.md promises to programs that read it."""
+"""The log contains the phrases that the manual promises to programs that read it."""
 import re
 
 from lib.nodes import ROOT, Node, Nodes
@@ -7,7 +7,7 @@ from lib.wait import wait_until
 
 def phrases_for(event: str) -> list[str]:
     """The phrases in that row of the table under "Log messages"."""
-    page = (ROOT / "docs/compatibility.md").read_text()
+    page = (ROOT / "docs/internals/details/differences.md").read_text()
     row = re.search(rf"^\| {re.escape(event)} \|(.*)\|$", page, re.MULTILINE)
     assert row, f"the page has no row '{event}'"
     phrases = re.findall(r"`([^`]+)`", row[1])

@@ -25,7 +25,7 @@ def arm_twin_jobs(size: Size, needs: Builds) -> list[Job]:
 
 
 def build_plainly(name: str, compiler: str) -> Tally:
-    """The steps of docs/platforms.md, with CMake and all libraries from conda-forge too."""
+    """The steps of docs/start/platforms.md, with CMake and all libraries from conda-forge too."""
     if not peers.provide("newest"):
         return Tally(skipped=1, remarks=[peers.how_to_get("newest")])
     tools, folder = peers.prefix("newest") / "bin", BUILD / name

@@ -47,7 +47,8 @@ def sim_command(words: list[str]) -> int:
     options.add_argument("--trace", action="store_true", help="print every event")
     options.add_argument("--search", nargs=2, metavar=("SETUP", "DEPTH"),
                          help="for the world `histories`: try all sequences of so many events, or "
-                              "one that a search has printed; see docs/testing/histories.md")
+                              "one that a search has printed; see "
+                              "docs/internals/testing/histories.md")
     options.add_argument("--seconds", nargs=1, default=[], help="the time limit of a search (1200)")
     options.add_argument("--preset", default="checked")
     chosen = options.parse_args(words)

@@ -31,7 +31,7 @@ DATA = {"docs/proxy/applications.md": {"proxy"}, "tests/guides/": {"guides"},
         "web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
         "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},
-        "docs/promises.md": {"chaos"}, "examples/": {"deploy", "programs"}}
+        "docs/availability/promises.md": {"chaos"}, "examples/": {"deploy", "programs"}}
 
 
 @dataclass

@@ -25,7 +25,7 @@ SECOND_NAMES = {"voting": "quorum_mode", "service": "proxy_program", "site": "da
 
 def parser(name: str, about: str) -> argparse.ArgumentParser:
     """The options that choose tests, for ./dev test and ./dev soak."""
-    options = programs.parser(name, f"{about} docs/testing.md describes the parts.")
+    options = programs.parser(name, f"{about} docs/internals/testing.md describes the parts.")
     options.add_argument("names", nargs="*", help="only parts with one of these in their name")
     size = options.add_mutually_exclusive_group()
     size.add_argument("--changed", action="store_true",

@@ -1,5 +1,5 @@
 // Sequence: events that befall a deployment one after the other, and the promises that must
-// hold after any of them (docs/testing/histories.md).
+// hold after any of them (docs/internals/testing/histories.md).
 //
 //   1. Every acknowledged write that some server still had is served, or is in a reported file.
 //   2. If one copy contained all others, its writes are served. In quorum mode, all writes are.

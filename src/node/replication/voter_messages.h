@@ -1,4 +1,4 @@
-// The requests and replies of voters as RESP (docs/protocols/quorum.md).
+// The requests and replies of voters as RESP (docs/internals/protocols/quorum.md).
 //
 // Vocabulary   A request in the *short* form has no roster, and its reply has eight items. Versions
 //              that predate rosters understand only that form.

@@ -1,5 +1,5 @@
 // MemoryBudget: how the memory of a server is divided between its data and everything else.
-// docs/memory.md explains the formula.
+// docs/operation/memory.md explains the formula.
 //
 // Threads   None; a value.
 #pragma once

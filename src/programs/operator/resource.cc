@@ -25,7 +25,8 @@ Result<Resource> read_resource(const Owner& owner, const Object& spec, const Def
     tls->ca_file = fmt::format("{}/{}", kInternalFolder, kAuthorityKey);
   }
   // By default, the limit is the one from which maxmemory-auto derives at least `memory`; see
-  // docs/memory.md. Another image may have an earlier version, which needs room for two copies.
+  // docs/operation/memory.md. Another image may have an earlier version, which needs room for two
+  // copies.
   if (const Object& given = resource.given_resources("servers"); !given.is_null())
     description.container_bytes =
         static_cast<std::int64_t>(std::min(bytes_in(at(given, "limits.memory")), 1e15));

@@ -293,7 +293,7 @@ TEST(NonsenseTest, a_plan_runs_one_snapshot_and_serves_everybody_once) {
 }
 
 TEST(ReplicationDocs, name_every_state) {
-  std::ifstream file("docs/protocols/replication.md");
+  std::ifstream file("docs/internals/protocols/replication.md");
   ASSERT_TRUE(file) << "run it from the folder of the source";
   std::stringstream text;
   text << file.rdbuf();

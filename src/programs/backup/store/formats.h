@@ -1,4 +1,5 @@
-// What a destination holds, as values and as bytes. docs/backup/format.md describes it for users.
+// What a destination holds, as values and as bytes. docs/internals/details/backup-format.md
+// describes it.
 //
 // Vocabulary   A *timeline* is one unbroken stream of the writes of a shard. It goes on through
 //              failovers, and ends when the shard has to be copied anew. A *base* is a snapshot at
