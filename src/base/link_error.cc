@@ -32,7 +32,8 @@ std::string clean_cause(Bytes text) {
 }
 
 std::string closed_before_reply(Bytes error) {
-  return fmt::format("{} before any reply; check that both ends agree on TLS", error);
+  return fmt::format("{} before any reply; check that the peer runs and both ends agree on TLS",
+                     error);
 }
 
 bool RecentTexts::add(Bytes text, Instant now) {
