@@ -17,6 +17,8 @@ from lib.table_walk import TAG, Examples, fill, is_about_data
 PAGE = Path(__file__).resolve().parents[2] / "docs/internals/details/differences.md"
 SECTION = PAGE.read_text().split("## Through banyan-proxy")[1].split("\n## ")[0]
 TAGS = (TAG, b"{u12}")  # Each topology keeps them apart.
+# A save or a rewrite that an earlier command began may end later on one of the two servers.
+BUSY = re.compile("in progress|Another child process is active")
 CALL = "return redis.pcall(unpack(ARGV))"
 # Each refusal, with the words in which the manual announces it.
 REFUSALS = {
@@ -96,7 +98,7 @@ class Walk:
             is_right = agree(command, words, ours, theirs) or \
                 (command.words[0] == b"xinfo" and alike(ours, theirs, CLOCK_TOLERANCE))
         else:  # Such a reply describes the server that has sent it.
-            is_right = not is_error(ours) or is_error(theirs) or "in progress" in ours.value
+            is_right = not is_error(ours) or is_error(theirs) or bool(BUSY.search(ours.value))
         if not is_right:
             expected = plain(theirs)[:200] if theirs else "no reply"
             self.wrong.setdefault(command.name, f"{b' '.join(words)!r} {way}: {plain(ours)[:200]} "
