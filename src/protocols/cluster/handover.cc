@@ -28,6 +28,16 @@ void lead_on(Step& step) {
     if (node.is_voter() && id != state.id) ping(node, step);
 }
 
+// What a handover was waiting for when its time ran out, as a text for the log.
+std::string awaited(const State& state) {
+  const Handover& handover = state.handover;
+  if (state.self().is_primary()) return "the replica has not taken over. Its log gives the reason.";
+  if (handover.can_start)
+    return state.obstacle.empty() ? "this replica has not won its election." : state.obstacle;
+  if (!handover.offset) return "the primary has not reported that its writes are paused.";
+  return "this replica has not caught up with its primary. Check its lag, and try again.";
+}
+
 }  // namespace
 
 Result<> start_handover(HandoverKind kind, Step& step) {
@@ -137,8 +147,7 @@ void run_handover(Step& step) {
   if (!handover.until) return;
   if (step.real >= *handover.until) {
     step.log(Level::warning,
-             "The manual failover did not finish in time and is cancelled. Check the replica's "
-             "lag, and try again.");
+             "The manual failover did not finish in time and is cancelled: " + awaited(state));
     if (state.self().is_primary()) lead_on(step);
     return step.end_handover();
   }

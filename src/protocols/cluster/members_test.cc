@@ -279,6 +279,37 @@ TEST_F(HandoversToUs, are_over_for_a_node_that_was_frozen_meanwhile) {
   EXPECT_EQ(state.election.state, Election::State::none);
 }
 
+TEST_F(HandoversToUs, say_what_they_waited_for_when_their_time_is_over) {
+  const auto last_words = [&] {
+    now += 11s;
+    Step late = step();
+    out.clear();
+    run_handover(late);
+    return find<LogLine>() ? find<LogLine>()->text : "";
+  };
+  Step unanswered = step();
+  ASSERT_TRUE(start_handover(HandoverKind::agreed, unanswered));
+  EXPECT_TRUE(last_words().ends_with("has not reported that its writes are paused."));
+
+  Step lagging = step();
+  ASSERT_TRUE(start_handover(HandoverKind::agreed, lagging));
+  Header answer = header('a', 3, set(slots_of('a')));
+  answer.offset = 101;  // we have 100 bytes
+  on_paused_primary(answer, lagging);
+  EXPECT_TRUE(last_words().contains("has not caught up"));
+
+  Step forced = step();
+  ASSERT_TRUE(start_handover(HandoverKind::forced, forced));
+  state.data = {.offset = 100, .primary = id('a'), .is_whole = true};
+  run_election(forced);
+  store();
+  run_election(forced);
+  now += 2s;
+  Step without_votes = step();
+  run_election(without_votes);
+  EXPECT_TRUE(last_words().ends_with("it needs 2 votes and has received 0 so far."));
+}
+
 TEST_F(HandoversToUs, are_refused_to_a_primary_that_ends_where_so_configured) {
   Step now_step = step();
   state.settings.no_failover = true;

@@ -101,7 +101,7 @@ void Failover::tick(const View& node, Instant now, Actions& out) {
   const AfterStep<Invariants> checked(*this, nullptr, node, out);
   if (state_ == State::waiting_for_sync) return look_for_successor(node, now, out);
   if (state_ == State::in_progress && !was_asked_ && now >= deadline_)
-    abort("the replica cannot be reached", now, out);
+    abort("this server could not connect to it, or could not log in with masterauth", now, out);
 }
 
 const Replica* Failover::successor(const Replicas& all, std::int64_t wanted) const {
