@@ -8,7 +8,7 @@ namespace banyan::node {
 
 namespace {
 constexpr std::size_t kReadAtOnceMax = 1024 * 1024;
-// Beyond this, the input of a writer that waits for memory stays with its sender.
+// While a client's write waits for memory, we stop reading its socket once we hold this much input.
 constexpr std::size_t kHeldInputMax = 64 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
