@@ -12,27 +12,34 @@ RespClient::Words follow(NodeId primary) {
   return {"REPLICAOF", ip_of(primary), std::to_string(ServerNode::kPort)};
 }
 
+// Exchanges the roles of two nodes, while a command on the old primary waits to run alone.
+void demote_during_a_flush(Scene& s, NodeId primary, NodeId follower) {
+  RespClient &operator_here = s.client_of(primary), &operator_there = s.client_of(follower);
+  RespClient& writer = s.client_of(primary);
+  static_cast<void>(writer.call({"MSET", "a", "1", "b", "2"}));
+  s.wait_in_step(primary, follower);
+  static_cast<void>(operator_there.call(follow(NodeId::none)));
+  const RespClient::Words choices[] = {{"FLUSHALL"}, {"FLUSHDB"}, {"SWAPDB", "0", "1"}};
+  const RespClient::Ticket demoted = operator_here.ask(follow(follower));
+  s.moment();
+  const RespClient::Ticket flushed = writer.ask(choices[s.rng.below(std::size(choices))]);
+  static_cast<void>(operator_here.reply(demoted));
+  static_cast<void>(writer.reply(flushed));
+  s.wait_in_step(follower, primary);
+}
+
 // A node that has become a replica changes nothing by itself any more, even if a command was in
 // progress.
 void a_replica_is_as_its_primary(Scene& s) {
-  RespClient &operator_here = s.client(), &writer = s.client(), &swapper = s.client();
-  RespClient& operator_there = s.client_of(s.replica);
-  for (int i = 0; i < 5; ++i)
-    static_cast<void>(writer.call({"SET", std::to_string(i), std::to_string(i)}));
-  s.wait_in_step(s.node, s.replica);
-  static_cast<void>(operator_there.call(follow(NodeId::none)));
-  const RespClient::Ticket demoted = operator_here.ask(follow(s.replica));
-  s.moment();
-  const RespClient::Ticket flushed = writer.ask({s.rng.chance(0.5) ? "FLUSHALL" : "FLUSHDB"});
-  const RespClient::Ticket swapped = swapper.ask({"SWAPDB", "0", "1"});
-  static_cast<void>(operator_here.reply(demoted));
-  static_cast<void>(writer.reply(flushed));
-  static_cast<void>(swapper.reply(swapped));
-  s.wait_in_step(s.replica, s.node);
-  if (s.stage.is_over()) return;
-  s.expect(digest_of(find_server(s.stage.world(), s.node)->keyspace()) ==
-               digest_of(find_server(s.stage.world(), s.replica)->keyspace()),
-           "a replica is in step with its primary and holds other data");
+  NodeId primary = s.node, follower = s.replica;
+  for (int round = 0; round < 8; ++round) {
+    demote_during_a_flush(s, primary, follower);
+    if (s.stage.is_over()) return;
+    s.expect(digest_of(find_server(s.stage.world(), primary)->keyspace()) ==
+                 digest_of(find_server(s.stage.world(), follower)->keyspace()),
+             "a replica is in step with its primary and holds other data");
+    std::swap(primary, follower);
+  }
 }
 
 // When CLIENT PAUSE WRITE has answered, nothing changes until the pause is over.
@@ -103,15 +110,19 @@ constexpr Play kRolePlays[] = {
 
 std::span<const Play> plays_about_roles() { return kRolePlays; }
 
+bool Scene::has_caught_up(NodeId primary, NodeId follower) {
+  server::Server* const above = find_server(stage.world(), primary);
+  server::Server* const below = find_server(stage.world(), follower);
+  if (!above || !below || !below->replication().is_link_up() || !below->log().active())
+    return false;
+  return above->log().next() == below->log().next() &&
+         above->log_history().now().id == below->log_history().now().id;
+}
+
 void Scene::wait_in_step(NodeId primary, NodeId follower) {
   stage.wait_until("two nodes to be in step", [this, primary, follower] {
-    server::Server* const above = find_server(stage.world(), primary);
-    server::Server* const below = find_server(stage.world(), follower);
-    if (!above || !below || !below->replication().is_link_up() || !below->log().active())
-      return false;
-    return above->log().next() == below->log().next() &&
-           above->log_history().now().id == below->log_history().now().id &&
-           !stage.world().env(primary).is_in_step() && !stage.world().env(follower).is_in_step();
+    return has_caught_up(primary, follower) && !stage.world().env(primary).is_in_step() &&
+           !stage.world().env(follower).is_in_step();
   });
 }
 

@@ -35,7 +35,8 @@ class Scene {
   void expect(bool holds, const std::string& otherwise) {
     if (!holds) stage.fail(otherwise);
   }
-  // The replica has all that the node has, and nothing is under way.
+  bool has_caught_up(NodeId primary, NodeId follower);
+  // The follower has caught up, and nothing is under way on either node.
   void wait_in_step(NodeId primary, NodeId follower);
 
   Stage& stage;

@@ -86,10 +86,12 @@ void a_run_is_applied_whole(Scene& s) {
     }
     s.stage.world().pause(s.replica, 5s);
     static_cast<void>(writer.reply(writer.ask_all(pipeline)));
-    expect_the_same_data(s);
+    s.stage.wait_until("the replica to catch up",
+                       [&] { return s.has_caught_up(s.node, s.replica); });
   }
   s.expect(has_applied_a_run(s), "the replica has applied no run");
-  *is_done = true;
+  *is_done = true;  // the onlookers could keep a slow replica busy for ever
+  expect_the_same_data(s);
 }
 
 constexpr Play kWritePlays[] = {
