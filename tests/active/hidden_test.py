@@ -25,6 +25,21 @@ def test_a_late_renewal_finds_keys_and_fields_also_after_a_restart(nodes: Nodes)
     assert (fra.call("GET", "renewed"), fra.call("HGET", "h", "f")) == (b"1", b"1")
 
 
+def test_a_write_to_a_hidden_key_deletes_only_what_its_site_has_seen(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+    ams.call("SADD", "cart", "old")
+    sites.wait_equal()
+    sites.cut()
+    fra.client().pipeline([("SADD", "cart", "of fra"), ("EXPIRE", "cart", 900)])
+    ams.call("PEXPIRE", "cart", 50)
+    wait_until(lambda: ams.call("EXISTS", "cart") == 0, "the key is hidden")
+    ams.call("SADD", "cart", "of ams")
+    sites.mend()
+    sites.wait_equal()
+    assert sorted(fra.call("SMEMBERS", "cart")) == [b"of ams", b"of fra"]
+
+
 def test_hidden_data_make_room_under_every_policy(nodes: Nodes):
     sites = Sites(nodes)
     sites.cut()
