@@ -55,7 +55,8 @@ class Runner {
                    const ReceiptTicket& ticket, resp::Output& output);
   // What the command did, as one entry. `raw` is the command as received, or empty. Returns the
   // offset behind it, 0 if there was nothing to log.
-  std::int64_t log(unsigned database, std::span<const Bytes> words, Bytes raw) {
+  [[gnu::always_inline]] std::int64_t log(unsigned database, std::span<const Bytes> words,
+                                          Bytes raw) {
     stats_.dirty += context_.effects.dirty();
     if (context_.effects.wanted()) return append(database, words, raw);
     if (context_.expiry == commands::ExpiryMode::remove_locally) [[unlikely]]

@@ -68,7 +68,7 @@ struct CommandStats {
   std::uint64_t failed = 0;                   // ran and answered an error
   std::unique_ptr<LatencyHistogram> latency;  // from its first call on, while latencies are tracked
 
-  void count(Ticks took, bool with_latency) {
+  [[gnu::always_inline]] void count(Ticks took, bool with_latency) {
     ++calls;
     ticks += took;
     if (!with_latency) return;
