@@ -91,6 +91,13 @@ TEST_F(PlainFailover, is_a_handover_also_without_a_majority) {
   EXPECT_FALSE(was_forced());
 }
 
+TEST_F(PlainFailover, passes_over_a_replica_of_a_replica) {
+  servers["r1"].follows = "r2";
+  ASSERT_TRUE(order());
+  EXPECT_TRUE(was_sent("p", "FAILOVER TO r2"));
+  EXPECT_FALSE(was_sent("p", "FAILOVER TO r1"));
+}
+
 TEST_F(PlainFailover, is_forced_if_the_primary_lacks_the_command) {
   refusals = {"FAILOVER"};
   refusal = "ERR unknown command 'FAILOVER'";

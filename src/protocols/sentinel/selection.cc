@@ -161,6 +161,15 @@ bool may_lead_again(const Group& group, const Step& step) {
          !must_wait_for_load(group, *primary.info, step);
 }
 
+// A primary can hand its role only to a replica that is connected to itself, and not to one that
+// receives the data through another replica.
+bool can_be_handed_the_role(const Group& group, const Peer& replica) {
+  return replica.info && replica.info->is_link_up &&
+         std::ranges::none_of(group.replicas, [&](const Peer& other) {
+           return other.address == replica.info->primary && !other.is_same_process(group.primary);
+         });
+}
+
 }  // namespace
 
 const Peer* successor_of(const Group& group) {
@@ -179,7 +188,7 @@ Peer* select_replica(Group& group, const Step& step) {
     if (replica.info && (only_voters || replica.info->has_quorum) && !replica.info->is_voter)
       return false;
     return (order.wanted == 0 || order.wanted == replica.id) &&
-           (!order.is_coordinated || (replica.info && replica.info->is_link_up));
+           (!order.is_coordinated || can_be_handed_the_role(group, replica));
   };
   const auto is_fit = [&](const Peer& replica) {
     return is_wanted(replica) && is_suitable(group, replica, link_down, step) &&

@@ -3,7 +3,8 @@
 // Excluded are replicas that are down or unreachable, have priority 0, have sent no INFO lately,
 // lost their link long before the primary was down, never had the primary's data, or have a history
 // that has diverged from the primary's. A primary that has given way is replaced only by a member
-// whose history contains its own. In a group with repl-ack-mode quorum, only voters are chosen.
+// whose history contains its own. In a group with repl-ack-mode quorum, only voters are chosen. A
+// coordinated failover chooses only among the replicas that are connected directly to the primary.
 //
 // A server that has restarted is not chosen while another member is loading its files (loading.h).
 //
