@@ -69,6 +69,7 @@ struct Replication {
   std::int64_t min_replicas_to_write = 0;
   std::chrono::seconds min_replicas_max_lag{10};
   std::chrono::milliseconds replica_max_lag{0};  // 0 = reads are never refused for it
+  std::chrono::milliseconds primary_max_lag{0};  // 0 = writes are never refused for it
   std::chrono::milliseconds primary_lease{0};    // 0 = writes need no Sentinel's word
   AckMode ack_mode = AckMode::async;
   std::vector<std::string> voters;  // "host:port"
