@@ -1,5 +1,6 @@
 """banyan-proxy: a new process takes the place of one that has clients."""
 import os
+import select
 import signal
 import threading
 import time
@@ -11,6 +12,7 @@ from lib.proxy import Proxy, start_proxy, url_of
 from lib.resp import Client, ReplyError
 from lib.tls import Certificates
 from lib.wait import wait_until
+from server.service_test import Supervisor
 
 WAIT_MAX_S = 5  # longer is a hang; a quiet machine needs 0.05
 
@@ -112,6 +114,26 @@ def test_clients_notice_nothing_of_a_new_process(nodes: Nodes):
         load.stop()
         if last != proxy.pid:
             os.kill(last, signal.SIGKILL)
+
+
+def test_the_supervisor_knows_the_successor_before_the_old_process_exits(nodes: Nodes):
+    server, supervisor = nodes.banyan(), Supervisor(nodes.folder)
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})  # the race needs a shared processor
+    last = start_proxy(nodes, url_of(server)).pid
+    supervisor.hears(f"MAINPID={last}")
+    try:
+        for _ in range(30):
+            old = os.pidfd_open(last)
+            # A signal is ignored while the last replacement is under way.
+            ready = wait_until(lambda: os.kill(last, signal.SIGUSR1) or
+                               select.select([old, supervisor.socket], [], [], 1)[0],
+                               "a successor starts", 30)
+            last = int(supervisor.socket.recv(4096).partition(b"MAINPID=")[2])
+            assert supervisor.socket in ready, "systemd would have ended the service"
+            assert select.select([old], [], [], 20)[0], "the old process stays"
+            os.close(old)
+    finally:
+        os.kill(last, signal.SIGKILL)
 
 
 def test_users_keep_their_rights_and_places(nodes: Nodes):

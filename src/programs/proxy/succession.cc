@@ -84,11 +84,12 @@ void Succession::inherit() {
 void Succession::begin() {
   // Closes those of addresses that are no longer configured.
   env_.main_loop().listening().inherited.clear();
-  if (link_) {
-    (void)link_->send(std::string(1, kServes));
-    watch(EPOLLIN);
-  }
+  // The supervisor is told first. A predecessor without clients exits as soon as it hears from us,
+  // and systemd ends the service if the process that it knows as the main one exits.
   (void)os::notify_supervisor(fmt::format("READY=1\nMAINPID={}", env_.process_id()));
+  if (!link_) return;
+  (void)link_->send(std::string(1, kServes));
+  watch(EPOLLIN);
 }
 
 void Succession::receive_messages() {
