@@ -49,6 +49,26 @@ def test_a_site_serves_nothing_until_it_has_caught_up(nodes: Nodes):
     assert fra.wait_ready().call("DBSIZE") == 0
 
 
+def test_a_site_with_complete_files_waits_for_the_renewals_that_it_has_missed(nodes: Nodes):
+    sites = Sites(nodes, appendonly="yes", active_catch_up_timeout=0)
+    ams, fra = sites.nodes
+    run(fra, "HSET session cart apples; PEXPIRE session 3000")
+    deadline_ms = fra.call("PEXPIRETIME", "session")
+    wait_until(lambda: ams.call("PEXPIRETIME", "session") == deadline_ms, "both sites have it")
+    sites.cut()
+    ams.client().pipeline([("SET", "page", "x" * 1_000_000)] * 10 + [("EXPIRE", "session", 900)])
+    fra.stop()
+    wait_until(lambda: int(ams.call("TIME")[0]) * 1000 > deadline_ms, "its first lifetime is over")
+    door = sites.doors["fra", "ams"]
+    door.piece = 4096  # the renewal comes long after the first answer
+    sites.mend()
+    fra.launch()
+    wait_until(lambda: "LOADING" not in fra.error_of("HSET", "session", "seen", "now"),
+               "the site takes a write", 60, every_s=0.001)
+    sites.wait_equal()
+    assert ams.call("HGET", "session", "cart") == b"apples"
+
+
 def test_writes_after_a_loss_count_once_even_after_a_second_restart(nodes: Nodes):
     sites = Sites(nodes, ("ams", "fra", "rom"))
     ams, fra, _ = sites.nodes

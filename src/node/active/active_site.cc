@@ -38,13 +38,12 @@ void ActiveSite::use_pages(MakePages make) {
   if (is_on()) data().disk().shelf()->use_pages(make);
 }
 
-void ActiveSite::start(bool is_from_aof) {
+void ActiveSite::start() {
   if (!is_on()) return;
   const Worker::Inside inside(node_.main_worker());
   has_started_ = true;
   node_.active_expiry().horizon = 0;
-  catch_up_.emplace(
-      *context_, is_from_aof && node_.settings().persistence.fsync != config::FsyncPolicy::never);
+  catch_up_.emplace(*context_);
   on_settings();
   apply_wait(catch_up_->before_leading(watched_peers_));
   on_role();

@@ -28,7 +28,7 @@ class ActiveSite {
   void prepare();  // call after the workers exist, before the data are loaded
   // Call this at the same point. Otherwise the journal stays in memory.
   void use_pages(MakePages make);
-  void start(bool is_from_aof);  // call after the data are loaded
+  void start();  // call after the data are loaded
   void on_role();
   void on_settings();
   bool on_turn();  // returns true if more work is ready

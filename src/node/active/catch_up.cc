@@ -52,16 +52,12 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
     data.alone([&] { data.site().write_lost({}, data); });
   if (scope_ == Scope::nothing) return wait_for({});
   std::vector<Bytes> sites;
-  bool have_all_answered = true;
   for (const SitePeer& peer : peers) {
     if (!is_awaited(peer) || peer.has_nothing_more()) continue;
     sites.emplace_back(peer.name());
-    have_all_answered = have_all_answered && peer.state() > SiteLink::State::down;
     if (peer.is_sending()) heard_at_ = now;
   }
-  if (context_.data.site().has_lost_data()) has_lost_ = true;
-  if (has_lost_ || (is_from_aof_ && have_all_answered))
-    scope_ = has_lost_ ? Scope::data : Scope::home_keys;
+  if (context_.data.site().has_lost_data()) scope_ = Scope::data;
   const Duration timeout = context_.node.settings().replication.active_catch_up_timeout;
   if (sites.empty() || (timeout > 0ms && now - heard_at_ > timeout)) {
     if (!sites.empty())
@@ -69,7 +65,6 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
           "This site could not catch up with {}, and now serves the data that it has.",
           fmt::join(sites, " and "));
     scope_ = Scope::nothing;
-    has_lost_ = false;
   }
   return wait_for(sites);
 }

@@ -2,11 +2,11 @@
 // have.
 //
 // The rule     After a start, a primary serves nothing until it has received all that the other
-//              sites have. If its append-only file is intact, their word that it has lost nothing
-//              is enough, and only keys with a home wait for the rest. The same keys wait after the
-//              promotion of a replica whose link was down. The wait ends when the missing sites
-//              have not been heard for active-catch-up-timeout, but keys with a home stay closed
-//              while data are known to be lost.
+//              sites have, whichever file it has loaded: even a complete file has keys that seem to
+//              have expired, although another site has renewed them. After the promotion of a
+//              replica whose link was down, only keys with a home wait. The wait ends when the
+//              missing sites have not been heard for active-catch-up-timeout, but keys with a home
+//              stay closed while data are known to be lost.
 // Threads      The main worker's thread, inside the gate.
 #pragma once
 
@@ -16,7 +16,7 @@ namespace banyan::node {
 
 class CatchUp {
  public:
-  CatchUp(SiteContext& context, bool is_from_aof) : context_(context), is_from_aof_(is_from_aof) {}
+  explicit CatchUp(SiteContext& context) : context_(context) {}
 
   // Both return what the node refuses as a primary. The first is for a node that is not one yet.
   dispatch::SiteWait before_leading(const std::list<SitePeer>& peers);
@@ -29,9 +29,7 @@ class CatchUp {
   bool is_awaited(const SitePeer& peer) const;
 
   SiteContext& context_;
-  const bool is_from_aof_;
   Scope scope_ = Scope::data;
-  bool has_lost_ = false;              // during this wait, data were found to be lost
   Instant heard_at_ = context_.now();  // when a site last showed that the wait makes progress
   Instant in_step_at_{};               // when this node last had the data of its site
 };

@@ -327,7 +327,7 @@ Result<> Server::begin_serving(const Restored& restored) {
   if (settings().persistence.append_only) TRY_DO(aof_.begin(needs_new_base));
   TRY_DO(replication_->start());
   if (cluster_driver_ != nullptr) TRY_DO(cluster_driver_->start());
-  active_site_.start(restored.is_from_aof);
+  active_site_.start();
   if (settings().network.port != 0) logger_.notice("Ready to accept connections tcp");
   if (!settings().network.unix_socket.empty()) logger_.notice("Ready to accept connections unix");
   if (settings().tls.port != 0) logger_.notice("Ready to accept connections tls");
