@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -14,13 +13,7 @@ namespace banyan::node {
 
 namespace {
 
-// A load keeps processors busy for seconds, and the kernel lets a busy thread run for milliseconds
-// before it turns to another. A loading thread therefore offers its processor about every 100 µs,
-// so that other servers on the machine can answer their clients. If no other thread is waiting, it
-// continues at once.
-void give_way_at(std::size_t step, std::size_t period) {
-  if (step % period == 0) std::this_thread::yield();
-}
+// A loading thread offers its processor to other programs about every 100 µs.
 constexpr std::size_t kKeysPerTurn = 256, kLocksPerTurn = 8;
 
 }  // namespace
@@ -58,7 +51,7 @@ Result<> EntryMaker::add(std::size_t database, const persist::RdbKey& key) {
   persist::RdbKey& kept = run_->items.back().key;
   kept.key = keep(key.key);
   kept.payload = keep(key.payload);
-  give_way_at(run_->items.size(), kKeysPerTurn);
+  if (run_->items.size() % kKeysPerTurn == 0) courtesy_.give_way();
   return {};
 }
 
@@ -153,14 +146,14 @@ void EntryMaker::make(Run& run) {
   std::size_t count = 0;
   for (const Item& item : run.items) {
     if (done = make_entry(item, run, figures); !done) break;
-    give_way_at(++count, kKeysPerTurn);
+    if (++count % kKeysPerTurn == 0) courtesy_.give_way();
   }
   for (std::size_t i = 0; i < kLocks; ++i) {
     if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
     run.made[i].clear();
-    give_way_at(i, kLocksPerTurn);
+    if (i % kLocksPerTurn == 0) courtesy_.give_way();
   }
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();
