@@ -71,6 +71,15 @@ groups:
           summary: >-
             The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is more than 10 seconds
             behind {{ $labels.instance }}. Check the replica's CPU, its disk and the network.
+      - alert: BanyanMaxLagRefusesWrites
+        # A slow link lets some writes through between the refusals, so no single scrape shows it.
+        expr: increase(banyan_max_lag_refused_seconds_total[5m]) > 10
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has refused writes for {{ $value | humanizeDuration }} of the
+            last five minutes, because no replica was within primary-max-lag. Check its replicas and
+            the network.
       - alert: BanyanMemoryNearlyFull
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9

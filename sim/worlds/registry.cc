@@ -10,6 +10,7 @@
 #include "sim/worlds/cluster/slot_migration_world.h"
 #include "sim/worlds/counter_world.h"
 #include "sim/worlds/histories/histories_world.h"
+#include "sim/worlds/lag/lag_world.h"
 #include "sim/worlds/operator/operator_world.h"
 #include "sim/worlds/replication/quorum_world.h"
 #include "sim/worlds/replication/replication_world.h"
@@ -62,6 +63,12 @@ constexpr WorldSpec kWorlds[] = {
      .summary = "core of MIGRATE: clients always find the last value of a key",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {
        TRY_DO(run_key_migration_world(seed, trace));
+       return {};
+     }},
+    {.name = "lag",
+     .summary = "whole servers with primary-max-lag: no failover loses more than the bound",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_lag_world(seed, trace));
        return {};
      }},
     {.name = "operator",

@@ -46,6 +46,8 @@ struct ActiveSite {
   friend bool operator==(const ActiveSite&, const ActiveSite&) = default;
 };
 
+inline constexpr std::chrono::milliseconds kPrimaryMaxLagMin{500}, kPrimaryMaxLagMax{600'000};
+
 struct Replication {
   std::string primary_host;  // empty = this node is a primary
   std::uint16_t primary_port = 0;

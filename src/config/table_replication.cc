@@ -1,3 +1,6 @@
+#include <fmt/core.h>
+
+#include "base/number.h"
 #include "config/specials.h"
 #include "config/table.h"
 
@@ -25,6 +28,23 @@ constexpr ChoiceName kPropagationErrors[] = {
     {"panic-on-replicas", int(PropagationErrors::panic_on_replicas)},
     {"skip", int(PropagationErrors::skip)},
 };
+
+constexpr Special kPrimaryMaxLag{
+    .assign = [](Settings& settings, Words words, LoadState*) -> Result<> {
+      const std::int64_t ms = words.size() == 1 ? parse_int(words[0]).value_or(-1) : -1;
+      if (ms != 0 && (ms < kPrimaryMaxLagMin.count() || ms > kPrimaryMaxLagMax.count()))
+        return fail(fmt::format("argument must be 0, or between {} and {} milliseconds",
+                                kPrimaryMaxLagMin.count(), kPrimaryMaxLagMax.count()));
+      settings.replication.primary_max_lag = std::chrono::milliseconds(ms);
+      return {};
+    },
+    .text = [](const Settings& s) { return std::to_string(s.replication.primary_max_lag.count()); },
+    .lines =
+        [](const Settings& settings, std::string_view name) {
+          const std::int64_t ms = settings.replication.primary_max_lag.count();
+          return std::vector<Line>{{.text = fmt::format("{} {}", name, ms), .forced = ms != 0}};
+        },
+    .values = "0, or 500 to 600000"};
 
 constexpr Setting kTable[] = {
     {.name = "replicaof",
@@ -167,6 +187,12 @@ constexpr Setting kTable[] = {
      .flags = Flag::hidden,
      .summary = "Milliseconds by which a replica may lag behind its primary before it refuses "
                 "reads; 0 sets no limit. Other values below 500 are treated as 500."},
+    {.name = "primary-max-lag",
+     .kind = kPrimaryMaxLag,
+     .summary =
+         "Milliseconds of acknowledged writes that a failover may lose. A primary delays and "
+         "then refuses writes while no replica is that close, and no replica that lags more "
+         "is promoted automatically; 0 sets no limit."},
     {.name = "primary-lease",
      .kind = integer<In<&Replication::primary_lease>>(0, 10'000),
      .summary = "Milliseconds for which a primary accepts writes after it last heard from a "

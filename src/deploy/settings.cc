@@ -105,6 +105,13 @@ std::map<Bytes, std::string> defaults_for(const Description& description, Platfo
   return defaults;
 }
 
+// The number of replicas without which a primary with this setting refuses writes.
+std::optional<std::int64_t> replicas_demanded_by(const Setting& setting) {
+  if (setting.name == "min-replicas-to-write") return parse_int(setting.value);
+  if (setting.name == "primary-max-lag" && setting.value != "0") return 1;
+  return std::nullopt;
+}
+
 Keys::Names all_setting_names() {
   Keys::Names names;
   for (const auto& group : config::all_settings())
@@ -127,8 +134,7 @@ std::vector<Setting> read_settings(const Keys& keys, const Description& descript
       keys.refuse(*entry, path, why);
     } else if (const Result<Setting> made = make_setting(*setting, entry->text); !made) {
       keys.refuse(*entry, path, made.error().text());
-    } else if (made->name == "min-replicas-to-write" &&
-               parse_int(made->value) >= description.copies) {
+    } else if (replicas_demanded_by(*made) >= description.copies) {
       keys.refuse(*entry, path,
                   "a primary would never take writes, because 'copies' includes the primary.");
     } else if (!chosen.emplace(made->name, *made).second) {

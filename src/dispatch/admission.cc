@@ -90,6 +90,9 @@ Result<> admit_on_primary(const Policy& policy, const CommandSpec& spec, Flag fl
   if (policy.disk != Disk::works) TRY_DO(admit_with_silent_disk(policy, spec, flags));
   if (policy.lacks_good_replicas && writes)
     return fail(Errc::custom, "NOREPLICAS Not enough good replicas to write.");
+  if (policy.replicas_lag && writes)
+    return fail(Errc::custom,
+                "NOREPLICAS Not enough good replicas to write: none is within primary-max-lag.");
   return {};
 }
 
@@ -125,6 +128,15 @@ bool is_paused(const Policy& policy, const Session& session, const CommandSpec& 
       return !has(spec.flags, Flag::no_auth | Flag::while_paused);
   }
   return false;
+}
+
+// PUBLISH is not held, because the hello of a Sentinel would hold up its PING. A script that does
+// not declare whether it writes is held like a write, and is refused only when it tries one.
+bool waits_for_replicas(const Policy& policy, const Session& session, const CommandSpec& spec) {
+  return session.kind == SessionKind::normal && !policy.replicas_lag &&
+         has(flags_of(session, spec), Flag::write | Flag::may_replicate) &&
+         (has(spec.flags, Flag::write | Flag::runs_queue) ||
+          spec.group == commands::Group::scripting);
 }
 
 bool names_primary(const Error& refusal) { return refusal.describe().starts_with("REDIRECT "); }

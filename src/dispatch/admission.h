@@ -43,6 +43,9 @@ Error disk_is_silent();
 // A pause concerns the command. It may be one of our primary's: a paused replica stands still.
 bool is_paused(const Policy& policy, const commands::Session& session,
                const commands::CommandSpec& spec);
+// Whether the command must wait after Policy::lag_lease is over.
+bool waits_for_replicas(const Policy& policy, const commands::Session& session,
+                        const commands::CommandSpec& spec);
 
 // What EXEC answers when it is refused.
 Error execabort(const Error& reason);

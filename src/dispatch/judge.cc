@@ -67,6 +67,9 @@ Result<Verdict> Judge::judge(Session& session, const Request& request) {
   const ClientState* state = find_state(session);
   const bool in_transaction = state != nullptr && state->transaction.open;
   const bool is_queued = in_transaction && !has(spec.flags, Flag::not_queued);
+  if (any_lease_is_over_ && !lease_is_over_ && !is_queued &&
+      waits_for_replicas(shared_.policy, session, spec))
+    return Verdict::waits;
   Flag flags = spec.flags;
   if (in_transaction && has(flags, Flag::runs_queue)) flags = flags | state->transaction.any;
   TRY_DO(judge_memory(session, flags, is_queued));

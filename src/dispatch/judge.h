@@ -40,7 +40,10 @@ class Judge {
   // In a cluster, before the commands of one read.
   void look_at_routes(Instant now) { has_lease_ = shared_.routes.has_lease(now); }
   // Whenever the dispatcher has read the clock.
-  void look_at_lease(Instant now) { lease_is_over_ = shared_.policy.lease.is_over(now); }
+  void look_at_lease(Instant now) {
+    lease_is_over_ = shared_.policy.lease.is_over(now);
+    any_lease_is_over_ = lease_is_over_ || shared_.policy.lag_lease.is_over(now);
+  }
   bool is_lease_over() const { return lease_is_over_; }
 
   // Whether judge() would let the command run, as far as the cheap checks can tell.
@@ -48,7 +51,7 @@ class Judge {
                                                   const Request& request) {
     return request.is_plain && !answers_busy_ && session.authenticated &&
            session.state == nullptr && session.reply_mode == commands::ReplyMode::on &&
-           !shared_.policy.restricted && !lease_is_over_ &&
+           !shared_.policy.restricted && !any_lease_is_over_ &&
            (!shared_.routes.is_on() || is_at_hand(session, request)) &&
            (!session.is_limited() || has_rights(session, request.found, batch_.keys(request))) &&
            !lacks_memory(request.found.spec->flags);
@@ -92,7 +95,8 @@ class Judge {
   const unsigned worker_;
   const bool answers_busy_;
   bool lease_is_over_ = false;
-  bool has_lease_ = true;  // Routes'
+  bool any_lease_is_over_ = false;  // that one, or Policy::lag_lease
+  bool has_lease_ = true;           // Routes'
   bool is_redirected_ = false;
   MemoryAllowance memory_;
 };

@@ -3,7 +3,7 @@
 //
 // Invariants   `restricted` is true whenever any rule could refuse or hold back a command that its
 //              spec allows; refresh() keeps it so. In the usual case dispatch tests this one bool,
-//              and whether the lease was over when the worker entered the gate.
+//              and whether a lease was over when the worker entered the gate.
 // Threads      Changed under the exclusive gate; read inside the gate. Atomic members: any time.
 #pragma once
 
@@ -70,6 +70,7 @@ struct Policy {
   bool save_failed = false;           // stop-writes-on-bgsave-error is in force
   std::string aof_error = {};         // why the append-only file cannot be written
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
+  bool replicas_lag = false;          // all of them, by more than primary-max-lag
   PauseKind pause = PauseKind::none;  // the strictest in force
   Instant paused_since{};
   bool hands_over = false;     // the pause is that of FAILOVER
@@ -86,6 +87,8 @@ struct Policy {
 
   bool restricted = false;
   WriteLease lease = {};
+  // With primary-max-lag, writers wait from this time on, until it is extended or `replicas_lag`.
+  WriteLease lag_lease = {};
   // The time at which a replica's lag will exceed replica-max-lag, unless it hears from its primary
   // before then.
   std::atomic<Instant> fresh_until = Instant::max();
@@ -94,7 +97,7 @@ struct Policy {
   std::atomic<bool> lacks_confirmation = false;
   void refresh() {
     restricted = loading || imports || is_replica || save_failed || !aof_error.empty() ||
-                 lacks_good_replicas || is_monitored || pause != PauseKind::none ||
+                 lacks_good_replicas || replicas_lag || is_monitored || pause != PauseKind::none ||
                  standing != Standing::leads || !other_homes.empty() || site_lags ||
                  site_wait.scope != SiteWait::Scope::nothing || disk != Disk::works;
   }

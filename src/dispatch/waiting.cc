@@ -117,6 +117,7 @@ void WaitingClients::retry(const std::shared_ptr<Waiter>& waiter) {
   Loop& loop = host_.host_loop();
   const bool may_write = shared_.policy.pause == PauseKind::none &&
                          !shared_.policy.lease.is_over(loop.now()) &&
+                         !shared_.policy.lag_lease.is_over(loop.now()) &&
                          (!shared_.routes.is_on() || shared_.routes.has_lease(loop.now()));
   const Routes::Question question{
       .keys = waiter->keys, .flags = waiter->found.spec->flags, .now = loop.now()};

@@ -59,6 +59,7 @@ struct Facts {
   bool is_tilted = false;        // a Sentinel that distrusts its clock, and so does not act
   std::int64_t priority = 100;   // 0: as a replica, it is never promoted automatically
   bool needs_replica = false;    // min-replicas-to-write is set
+  bool has_lag_bound = false;    // primary-max-lag is set
   bool needs_lease = false;      // it accepts writes only while most of its Sentinels answer
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit

@@ -251,7 +251,7 @@ Result<Plan> plan_removal(const Survey& survey, const std::string& address) {
   if (address != group->primary)
     plan.effects.push_back(
         fmt::format("Replicas of {} that remain in sync: {}. If the primary requires more "
-                    "(min-replicas-to-write, quorum mode), it will refuse writes.",
+                    "(min-replicas-to-write, primary-max-lag, quorum mode), it will refuse writes.",
                     group->primary, others));
   if (survey.nodes().at(address).is_given)
     plan.effects.emplace_back(

@@ -129,6 +129,9 @@ std::string remedy_for(const std::string& address, const Node& node, Bytes refus
     case Refusal::disk:
       return fmt::format("df -h {}; {}", node.report.setting("dir"), log_of(address, node));
     case Refusal::replicas:
+      if (refusal.contains("primary-max-lag"))
+        return cli + " INFO replication     # shows how far each replica lags. Start or relieve " +
+               "one, or accept the risk with CONFIG SET primary-max-lag 0";
       return cli + " INFO replication     # shows its replicas, its voters and its lease";
     case Refusal::cluster:
       return "redis-cli --cluster check " + address;

@@ -167,6 +167,9 @@ class Loss {
     if (replicas < replicas_needed(node(leader)))
       return Consequence{leader + " would lack the replicas that min-replicas-to-write demands",
                          "Add a replica on another machine, or lower that setting."};
+    if (replicas == 0 && node(leader).facts.has_lag_bound)
+      return Consequence{leader + " would lack the replica that primary-max-lag demands",
+                         "Add a replica on another machine, or set primary-max-lag to 0."};
     if (leader != group.primary && !users_lacking(node(leader), node(group.primary)).empty())
       return Consequence{leader + " could take over without the users of " + group.primary,
                          "Give all servers the same users."};

@@ -116,6 +116,8 @@ class Events:
             left = [each for each in voters if each not in blow.members]
             if not left or self.deployment.is_quorum and 2 * len(left) <= len(voters):
                 return False
+            if self.deployment.plan.has("lag-bound") and len(left) < 2:
+                return False
         # A cluster needs a majority of its primaries. With quorum mode, voters are what counts.
         return not self.deployment.is_cluster or self.deployment.is_quorum or \
             2 * len(blow.primaries) < len(site.groups)

@@ -10,6 +10,7 @@ from functools import partial
 from . import setups
 from .deployment import Deployment, Site, any_group
 from .member import TROUBLE, Kind, Member
+from .network import CONGESTED_LINK
 from .patience import TooLate, insist, require
 from .returns import RETURNS, Return
 from .rows import Row, Table
@@ -228,6 +229,20 @@ def slow_link(scene: Scene, member: Member) -> AbstractContextManager[None]:
 
 
 @contextmanager
+def congested_link(scene: Scene, member: Member) -> Iterator[None]:
+    """A replica falls behind. If the member is a primary, all its replicas do."""
+    deployment = scene.deployment
+    replicas = [member]
+    if member in scene.blow.primaries:
+        replicas = [each for each in deployment.site_of(member).group_of(member).servers
+                    if each is not member]
+    with ExitStack() as links:
+        for replica in replicas:
+            links.enter_context(deployment.network.slowed(replica.host, False, CONGESTED_LINK))
+        yield
+
+
+@contextmanager
 def wrong_clock(scene: Scene, member: Member) -> Iterator[None]:
     chance = random.Random(scene.blow.began)  # the members of a machine have one clock
     speed, offset_s = chance.uniform(0.8, 1.25), chance.choice([0, -5, 5, -3600, 3000, -86400])
@@ -298,6 +313,8 @@ FAULTS = Table("fault", [
     Fault("one-way-cut", (TARGETED,), "all-nodes", strike=cut_one_way, is_mild=True),
     Fault("slow-link", ("a-primary a-replica a-machine a-relay the-relay-target the-backup",),
           strike=on_each(slow_link), is_mild=True, weight=1.5),
+    Fault("congested-link", ("a-primary a-replica",), "servers", strike=on_each(congested_link),
+          is_mild=True, weight=1.5),
     Fault("slow-disk", (WITH_DISK + " all-nodes",), is_mild=True, weight=0.7,
           strike=on_each(lambda _, member: member.disk.slow())),
     Fault("hung-disk", (WITH_DISK,), serves="all", weight=0.7,

@@ -47,6 +47,15 @@ def test_only_acknowledged_writes_outside_the_window_must_stay(nodes: Nodes):
     assert "1 of them were on all copies" in account.lost(Marks("ae"), failover)
 
 
+def test_with_a_bound_on_the_lag_only_a_part_of_the_window_may_be_lost(nodes: Nodes):
+    account = account_with("lists", ("a", 5, ACKNOWLEDGED), ("b", 6, ACKNOWLEDGED),
+                           ("c", 7, ACKNOWLEDGED), ("d", 7.5, REFUSED))
+    bounded = Allowance(window=(4, 8), span_s=1)
+    assert not account.lost(Marks("a"), bounded)
+    assert "writes of 1.9 s" in account.lost(Marks(), bounded)
+    assert not account.lost(Marks(), Allowance(window=(4, 8)))
+
+
 def test_a_write_may_show_as_often_as_it_may_have_run(nodes: Nodes):
     account = account_with("lists", ("a", 1, ACKNOWLEDGED), ("b", 2, UNKNOWN), ("c", 3, REFUSED))
     assert not account.repeated(Marks("ab"), Allowance())

@@ -35,6 +35,7 @@ class Allowance:
     has_copied_sites: bool = False
     has_empty_site: bool = False  # until its copy arrives, it has nothing to delete
     has_wrong_clock: bool = False
+    span_s: float | None = None  # of the window, only the writes of so many seconds may be lost
 
     def binds(self, write: Write) -> bool:
         """Whether this write must be in the data."""
@@ -94,7 +95,7 @@ class Account:
             binding, kept = [write for write in binding if write.began > since], Marks()
         missing = kept + Counter(write.mark for write in binding) - found
         if not missing:
-            return ""
+            return self.lost_beyond_bound(found, allowance)
         old = (kept - found).total()
         clients = sorted({write.client for write in binding if write.mark in missing})
         paused = self.sites_that_paused(binding) if self.data.is_renewed else []
@@ -102,6 +103,21 @@ class Account:
                 f"{old} of them were on all copies before this round" +
                 (f"; written by {', '.join(clients)}" if clients else "") +
                 (f"; the clients in {', '.join(paused)} renewed it too late" if paused else ""))
+
+    def lost_beyond_bound(self, found: Marks, allowance: Allowance) -> str:
+        """The same for primary-max-lag. A loss has a time only if its mark is unique."""
+        if allowance.span_s is None or self.data.is_renewed or self.data.deletes:
+            return ""
+        uses = self.kept + Counter(write.mark for write in self.writes)
+        lost = [write for write in self.writes if write.outcome is Outcome.acknowledged and
+                uses[write.mark] == 1 and not found[write.mark]]
+        if not lost:
+            return ""
+        span_s = max(write.began for write in lost) - min(write.ended for write in lost)
+        if span_s <= allowance.span_s:
+            return ""
+        return (f"{self.key} lacks the acknowledged writes of {span_s:.1f} s, which exceeds "
+                f"primary-max-lag ({some(Counter(write.mark for write in lost))})")
 
     def repeated(self, found: Marks, allowance: Allowance) -> str:
         """Describes the marks that are there more often than their writes may have run."""

@@ -17,6 +17,7 @@ from lib.net import NOBODYS_CARD, Space
 DOMAIN = "chaos.test"
 NUMBERS = range(2, 200)  # of the addresses; the switch has 1
 SLOW_LINK = "tbf rate 4mbit burst 32k latency 100ms"
+CONGESTED_LINK = "tbf rate 48kbit burst 4k latency 300ms"  # less than the workload writes
 
 
 def address_of(number: int) -> str:
@@ -66,7 +67,8 @@ class Network:
         self.hosts: list[Host] = []
         self.unused = iter(NUMBERS)
         self.cuts = Counter[tuple[Host, Host]]()  # from the first to the second
-        self.slow_links: list[tuple[Host, bool]] = []  # True: what it sends; False: what it gets
+        # The second value is true for what the host sends, and false for what it gets.
+        self.slow_links: list[tuple[Host, bool, str]] = []
         self.lock = threading.RLock()
         self.names = folder / "hosts"
         self.names.touch()
@@ -96,9 +98,9 @@ class Network:
                        "link set eth0 up",
                        *(neighbour(number, card_of(number)) for number in [1, *NUMBERS])])
             self.apply([pair for pair in self.cuts if host in pair])
-            for each in self.slow_links:
-                if each[0] is host:
-                    self.shape(*each, f"replace dev {{}} root {SLOW_LINK}")
+            for slowed, is_sending, queue in self.slow_links:
+                if slowed is host:
+                    self.shape(host, is_sending, f"replace dev {{}} root {queue}")
             self.publish()
 
     def unplug(self, host: Host) -> None:
@@ -181,12 +183,12 @@ class Network:
             batch(["qdisc " + change.format(host.port)], "tc")
 
     @contextmanager
-    def slowed(self, host: Host, is_sending: bool) -> Iterator[None]:
+    def slowed(self, host: Host, is_sending: bool, queue: str = SLOW_LINK) -> Iterator[None]:
         with self.lock:
-            self.slow_links.append((host, is_sending))
-            self.shape(host, is_sending, f"replace dev {{}} root {SLOW_LINK}")
+            self.slow_links.append((host, is_sending, queue))
+            self.shape(host, is_sending, f"replace dev {{}} root {queue}")
         yield
         with self.lock:
-            self.slow_links.remove((host, is_sending))
-            if (host, is_sending) not in self.slow_links:
+            self.slow_links.remove((host, is_sending, queue))
+            if all(each[:2] != (host, is_sending) for each in self.slow_links):
                 self.shape(host, is_sending, "delete dev {} root")

@@ -13,7 +13,7 @@ class Loss(Enum):
     """The acknowledged writes that the failure of a primary may take, in the words of the table."""
     nothing = "none"
     unsaved = "those that were only in its memory"
-    lease = "those from the last second until its lease expires"
+    lease = "those that no replica had received, until its lease expires"
     unreplicated = "those that no replica had received"
 
 

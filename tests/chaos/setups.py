@@ -16,6 +16,7 @@ RELAYS = f"{RELAYS_TO_SERVER} relay-to-file"
 MEMORY_LIMITS = "near-maxmemory full-cache defragmenting"
 ONE_SITE_OF_OURS = ("banyan-only", "one-site")
 FAILURE_TIMEOUT_S = 2  # down-after-milliseconds and cluster-node-timeout, unless all are defaults
+LAG_BOUND_S = 1
 
 
 @dataclass(frozen=True)
@@ -135,6 +136,9 @@ OPTIONS = [
     Table("backup", [Option("no-backups", weight=3), Option("backups")]),
     Table("settings", [
         Option("short-timeouts", lines=("repl-diskless-sync-delay 0",), weight=20),
+        Option("lag-bound", needs=("leases cluster", *ONE_SITE_OF_OURS), weight=6,
+               lines=("repl-diskless-sync-delay 0",),
+               own_lines=(f"primary-max-lag {LAG_BOUND_S * 1000}",)),
         Option("all-defaults", needs=("snapshots", "default-threads", "no-memory-limit",
                                       "default-backlog", "plain-text", "no-passwords")),
     ]),

@@ -98,6 +98,15 @@ def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[f
     return first.began - LAST_MOMENT_S, story.settled
 
 
+def span_of(deployment: Deployment, story: Story) -> float | None:
+    """The bound holds for each failover, so it is checked where there can be only one."""
+    failures = [blow for blow in story.blows if blow.name not in ("slow-link", "congested-link")]
+    if not deployment.plan.has("lag-bound") or len(failures) + len(story.operations) > 1 or \
+            any(not blow.isolates or len(blow.primaries) != 1 for blow in failures):
+        return None
+    return setups.LAG_BOUND_S
+
+
 def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> Allowance:
     sites = len(deployment.sites)
     # In earlier versions, a site that copies another one does not follow all merge rules.
@@ -112,4 +121,5 @@ def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> All
                      may_repeat=proxy_repeats or has_copied and sites > 2 and
                      (len(struck_sites) > 1 or story.has("one-way-cut")),
                      has_empty_site=sites > 1 and any(blow.is_emptying for blow in story.blows),
-                     has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"))
+                     has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"),
+                     span_s=span_of(deployment, story))

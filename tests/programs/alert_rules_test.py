@@ -51,6 +51,7 @@ CASES: dict[str, list[Series]] = {
                     {LAG.replace("6379", "0"): "0x160"} | PRIMARY,
                     {LAG: "0x160 stale", LAG.replace("db2", "db3"): "_x163 0x20"} | PRIMARY],
     "ReplicaLagging": pair(LAG, 11000, 1000),
+    "MaxLagRefusesWrites": pair("banyan_max_lag_refused_seconds_total", "0+5x180", GROWING),
     "MemoryNearlyFull": [
         {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100} | NO_EVICTION,
         {"redis_memory_used_bytes": 85, "redis_memory_max_bytes": 100} | NO_EVICTION,

@@ -359,9 +359,21 @@ void add_moving_slots(Exposition& page, Node& node) {
   page.add({{"direction", "out"}}, static_cast<double>(out));
 }
 
+void add_lag_bound(Exposition& page, Node& node) {
+  using Seconds = std::chrono::duration<double>;
+  const replication::LagBound& bound = node.replication().bounded_lag().core();
+  page.one("banyan_max_lag_delayed_seconds_total", Type::counter,
+           "The time for which writers had to wait because of primary-max-lag.",
+           Seconds(bound.time_delayed()).count());
+  page.one("banyan_max_lag_refused_seconds_total", Type::counter,
+           "The time for which writes were refused because of primary-max-lag.",
+           Seconds(bound.time_refused()).count());
+}
+
 void add_data(Exposition& page, Node& node) {
   add_databases(page, node);
   add_replicas(page, node);
+  add_lag_bound(page, node);
   add_sites(page, node);
   page.one("banyan_dropped_writes_total", Type::counter,
            "Writes that this node saved to a file because its new primary did not have them.",

@@ -99,7 +99,9 @@ void Connection::receive_more() {
   if (is_input_over_limit()) return close();
   if (is_evicted()) return;
   // Other blocked clients are still read, because that shows when they leave.
-  if ((paused_ && worker_.shared().policy.awaits_memory && pending_.size() > kHeldInputMax) ||
+  const dispatch::Policy& policy = worker_.shared().policy;
+  const bool is_throttled = paused_ && (policy.awaits_memory || policy.lag_lease.is_limited());
+  if ((is_throttled && pending_.size() > kHeldInputMax) ||
       (blocked_ && session_.imports_slots && pending_.size() > kReadAtOnceMax))
     stream_->watch_readable(false);
   if (!blocked_ && !yielding_ && !parser_.gathers_apart()) run(pending_.bytes(), true);

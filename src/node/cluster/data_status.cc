@@ -28,6 +28,10 @@ cluster::DataSeen DataStatus::look() {
         if (other.address.host == address.host &&
             other.address.client_port(node.settings().tls.replication) == address.port)
           seen.successors.push_back(id);
+    if (const BoundedLag& lag = replication.bounded_lag(); lag.core().bound() > Duration{})
+      seen.lag = {.bound = lag.core().bound(),
+                  .floor = lag.floor().value_or(quorum::Position{}),
+                  .replicas_within = lag.replicas_within()};
     return seen;
   }
   seen.primary = source_;

@@ -75,8 +75,7 @@ void Acknowledgements::release_all() {
 void Acknowledgements::request_now() {
   is_wanted_ = false;
   if (node_.log().active() && !node_.policy().is_replica)
-    node_.log().append({.time = node_.env().unix_ms()},
-                       "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n");
+    node_.log().append({.time = node_.env().unix_ms()}, kRequest);
 }
 
 void Acknowledgements::on_turn() {

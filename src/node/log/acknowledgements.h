@@ -19,6 +19,7 @@ namespace banyan::node {
 class Acknowledgements {
  public:
   using Done = std::move_only_function<void(const log::Release&)>;
+  static constexpr Bytes kRequest = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n";
 
   explicit Acknowledgements(Node& node) : node_(node) {}
 

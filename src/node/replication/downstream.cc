@@ -18,7 +18,8 @@ Downstream::Downstream(Node& node, const Parts& parts)
       failover_(parts.failover),
       lease_(parts.lease),
       guardian_(parts.guardian),
-      dropped_(parts.dropped) {}
+      dropped_(parts.dropped),
+      bounded_lag_(parts.bounded_lag) {}
 
 void Downstream::adopt(Connection::Handover client, const Result<>& leads) {
   std::vector<std::string> words = std::move(client.words);
@@ -72,6 +73,7 @@ void Downstream::on_acks(Feed& feed) {
   quorum_.on_confirmed(feed.core());
   if (acknowledgements_.on_replica(feed.id(), acked, log::Offset(feed.core().fsynced())))
     replicas_.note_change();
+  bounded_lag_.look();
   failover_.on_acks();
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
+#include "node/replication/bounded_lag.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/full_syncs.h"
 #include "node/replication/guardian.h"
@@ -37,6 +38,7 @@ class Downstream final : private FeedOwner {
     PrimaryLease& lease;
     Guardian& guardian;
     DroppedWrites& dropped;
+    BoundedLag& bounded_lag;
   };
   Downstream(Node& node, const Parts& parts);
 
@@ -73,6 +75,7 @@ class Downstream final : private FeedOwner {
   PrimaryLease& lease_;
   Guardian& guardian_;
   DroppedWrites& dropped_;
+  BoundedLag& bounded_lag_;
   SyncCounters counters_;
 };
 

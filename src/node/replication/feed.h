@@ -65,6 +65,11 @@ class Feed final : private StreamHandler, public RdbTarget {
   void pump();
   void close(Bytes reason);
   void give_up(Bytes reason);  // works like close(), with a warning in the log
+  // Closes the connection with a reset, which does not queue behind the data that are unsent.
+  void break_off() {
+    stream_->reset_on_close();
+    close("it is stuck");
+  }
   // The error reply to its PSYNC.
   void refuse(const Error& error) { send("-" + error.reply_line() + "\r\n"); }
 

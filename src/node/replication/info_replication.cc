@@ -151,7 +151,7 @@ std::string replication_info(Node& node) {
   if (settings.min_replicas_to_write > 0 && settings.min_replicas_max_lag.count() > 0)
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
-  out += standing_lines(node.replication(), now);
+  out += replication.bounded_lag().info() + standing_lines(node.replication(), now);
   if (node.replication().guardian().is_restored() || node.persistence().directory().is_restoring())
     out += "primary_restored:1\r\n";
   out += "repl_history:" + node.log_history().describe().text() + "\r\n";

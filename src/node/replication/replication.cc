@@ -63,6 +63,7 @@ void Replication::on_settings() {
   history_.on_settings();
   publish_freshness(node_, upstream_);
   lease_.on_settings();
+  bounded_lag_.configure();
   replicas_.refresh_policy();
   // The handshake decides about compression, and the next link resumes where this one ends.
   const bool wants = node_.settings().replication.compression;
@@ -101,6 +102,7 @@ void Replication::tick() {
   quorum_.tick();
   history_.tick();
   replicas_.tick();
+  bounded_lag_.look();
   failover_.tick();
   full_syncs_.tick();
   acknowledgements_.tick();
@@ -223,6 +225,7 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
   // replicas.
   if (was_primary && !hands_over) replicas_.close_syncing("this server is no longer a primary");
   lease_.follow();
+  bounded_lag_.configure();
   guardian_.on_follow(primary);
   acknowledgements_.release_all();
   if (was_primary) history_.on(primary_clock::RoleChanged{.is_primary = false});
@@ -250,6 +253,7 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
     node_.aof().on_promotion();
     lease_.lead(PrimaryLease::Cause::order);
     node_.policy().is_replica = false;
+    bounded_lag_.configure();
     if (quorum_.is_on()) {
       node_.policy().standing = dispatch::Standing::leads;
       quorum_.write_marker();  // before any write

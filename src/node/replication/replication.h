@@ -14,6 +14,7 @@
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
+#include "node/replication/bounded_lag.h"
 #include "node/replication/data_exchange.h"
 #include "node/replication/downstream.h"
 #include "node/replication/dropped_writes.h"
@@ -52,6 +53,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   QuorumGroup& quorum() { return quorum_; }
   const QuorumGroup& quorum() const { return quorum_; }
   PrimaryLease& lease() { return lease_; }
+  const BoundedLag& bounded_lag() const { return bounded_lag_; }
   PlannedFailover& failover() { return failover_; }
   const PlannedFailover& failover() const { return failover_; }
   Replicas& replicas() { return replicas_; }
@@ -120,8 +122,10 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   PlannedFailover failover_;
   PrimaryLease lease_;
   Guardian guardian_;
-  Downstream downstream_{
-      node_, {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_, dropped_}};
+  BoundedLag bounded_lag_{node_, replicas_};
+  Downstream downstream_{node_,
+                         {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_,
+                          dropped_, bounded_lag_}};
   bool is_from_aof_ = false;
   bool wants_compression_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()

@@ -179,6 +179,12 @@ Result<> tell_peer(Call& call) {
   return {};
 }
 
+Result<> tell_floor(Call& call) {
+  const std::optional<quorum::Position> floor = node_of(call).replication().bounded_lag().floor();
+  call.reply.bulk(floor ? floor->text() : "");
+  return {};
+}
+
 Result<> hear_of_loading(Call& call) {
   const std::int64_t port = parse_int(call.arg(3)).value_or(0);
   if (port <= 0 || port > 65535) return fail("invalid port");
@@ -195,6 +201,7 @@ Result<> hear_of_loading(Call& call) {
 // A Sentinel regards this node as the primary, and returns the stamp of our last answer.
 Result<> lease(Call& call) {
   if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
+  if (call.size() == 2 && call.is(1, "floor")) return tell_floor(call);
   if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
   if (call.is(1, "loading")) return hear_of_loading(call);
   const auto voters = parse_int(call.arg(2)), stamp = parse_int(call.arg(3));
@@ -354,7 +361,7 @@ constexpr CommandSpec kTable[] = {
      .group = Group::server,
      .arity = at_least(2),
      .flags = kAdmin | Flag::stale | Flag::no_multi,
-     .syntax = "sentinel-id voters stamp | PEER | LOADING host port",
+     .syntax = "sentinel-id voters stamp | PEER | FLOOR | LOADING host port",
      .run = lease},
     {.name = "psync",
      .summary =

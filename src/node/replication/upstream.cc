@@ -3,6 +3,7 @@
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
 #include "node/replication/compressed_stream.h"
+#include "protocols/replication/replconf.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -12,6 +13,24 @@ namespace link = replication::link;
 namespace {
 // A replica that lags reads this much at once. Its clients wait while it applies that.
 constexpr std::size_t kLargeReadBytes = 512UL * 1024;
+
+// Such a replica does not count for the primary-max-lag of its primary.
+bool never_leads(Node& node) {
+  const config::Settings& settings = node.settings();
+  return settings.replication.priority == 0 || !node.policy().failed_write.empty() ||
+         (settings.cluster.enabled && settings.cluster.replica_no_failover);
+}
+
+std::string encode_ack(const link::SendAck& ack, bool is_never_promoted) {
+  const std::string offset = std::to_string(ack.offset);
+  const std::string fsynced = std::to_string(ack.fsynced.value_or(0));
+  std::vector<Bytes> words = {"REPLCONF", "ACK", offset};
+  if (ack.fsynced) words.insert(words.end(), {"FACK", fsynced});
+  if (is_never_promoted) words.insert(words.end(), {replication::kNeverLeads, "1"});
+  std::string request;
+  resp::append_command(request, words);
+  return request;
+}
 }  // namespace
 
 Upstream::Upstream(Node& node, UpstreamOwner& owner, Options options)
@@ -98,12 +117,7 @@ void Upstream::carry_out() {
               send(encoded);
             },
             [&](const link::SendNewline&) { send("\n"); },
-            [&](const link::SendAck& a) {
-              const std::string offset = std::to_string(a.offset);
-              if (!a.fsynced) return send(resp::encode_command({"REPLCONF", "ACK", offset}));
-              const std::string fsynced = std::to_string(*a.fsynced);
-              send(resp::encode_command({"REPLCONF", "ACK", offset, "FACK", fsynced}));
-            },
+            [&](const link::SendAck& a) { send(encode_ack(a, never_leads(node_))); },
             [&](const link::BeginSnapshot& a) { handle(a); },
             [&](const link::LoadSnapshot& a) { handle(a); },
             [&](const link::AbortSnapshot&) { drop_snapshot(); },

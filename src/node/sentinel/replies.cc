@@ -6,6 +6,7 @@
 #include <concepts>
 
 #include "node/info.h"
+#include "protocols/sentinel/lag_floor.h"
 #include "protocols/sentinel/opinion.h"
 
 namespace banyan::node {
@@ -82,6 +83,8 @@ void add_primary_fields(Fields& fields, const sentinel::Group& group) {
   fields.add("quorum", settings.quorum);
   fields.add("failover-timeout", settings.failover_timeout);
   fields.add("parallel-syncs", settings.parallel_syncs);
+  if (const quorum::Position* const floor = sentinel::known_floor(group))
+    fields.add("lag-floor", Bytes(floor->text()));
   fields.add_if("notification-script", settings.notification_script);
   fields.add_if("client-reconfig-script", settings.client_reconfig_script);
 }

@@ -75,7 +75,8 @@ Resource Record::in_effect(const Goal& goal, int servers) const {
   if (sentinels != Sentinels::joining) return resource;
   description.copies = 1;
   std::erase_if(description.settings, [](const deploy::Setting& setting) {
-    return setting.name == "primary-lease" || setting.name == "min-replicas-to-write";
+    return setting.name == "primary-lease" || setting.name == "min-replicas-to-write" ||
+           setting.name == "primary-max-lag";
   });
   return resource;
 }

@@ -244,6 +244,7 @@ void Server::add_settings_hooks() {
                      "replica-max-lag",
                      "min-replicas-to-write",
                      "min-replicas-max-lag",
+                     "primary-max-lag",
                      "primary-lease",
                      "propagation-error-behavior"},
                     [this](Settings& wanted) -> Result<> {

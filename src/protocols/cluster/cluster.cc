@@ -10,6 +10,7 @@
 #include "protocols/cluster/failures.h"
 #include "protocols/cluster/feed.h"
 #include "protocols/cluster/fence.h"
+#include "protocols/cluster/lag_floor.h"
 #include "protocols/cluster/links.h"
 #include "protocols/cluster/members.h"
 #include "protocols/cluster/replica_migration.h"
@@ -79,6 +80,7 @@ void Cluster::tick(Time now, Actions& out) {
     keep_fence(step);
     keep_source(step);
     run_comeback(step);
+    tell_floor(step);
     judge_state(step);
     if (!state_.is_acclaimed) judge_acclaim(step);
     ask_for_handover(step);
@@ -250,6 +252,7 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   on_unsaved_slots(*sender, event);
   const auto& gossip = std::get<Gossip>(event.message->body);
   on_gossip(*sender, gossip, step);
+  on_floor(*sender, gossip, step);
   if (header.statement >= sender->statement) on_open_slots(*sender, gossip, step);
 }
 

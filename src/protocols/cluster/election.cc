@@ -7,6 +7,7 @@
 #include "protocols/cluster/claims.h"
 #include "protocols/cluster/failures.h"
 #include "protocols/cluster/fence.h"
+#include "protocols/cluster/lag_floor.h"
 #include "protocols/cluster/links.h"
 #include "protocols/cluster/vanished.h"
 #include "protocols/quorum/lineage.h"
@@ -38,6 +39,9 @@ Bytes find_obstacle(const State& state) {
   if (!has_all || data.primary != state.self().primary)
     return "it has never completed a synchronisation with its primary.";
   if (state.handover.can_start) return {};
+  if (is_below_floor(data.offset, *state.find(state.self().primary), state))
+    return "it lacks more writes than primary-max-lag allows. Start the other nodes of its shard. "
+           "If they are permanently lost, CLUSTER FAILOVER FORCE gives up those writes.";
   if (settings.no_failover)
     return "failover is disabled by 'cluster-replica-no-failover yes' or 'replica-priority 0' "
            "(CLUSTER FAILOVER FORCE promotes this replica), or its shard has 'repl-ack-mode "
@@ -214,6 +218,7 @@ void request_vote(const Node& node, Step& step) {
   request.header.current_epoch = election.epoch;  // ours may have grown since
   if (step.state.handover.can_start) request.header.message_flags |= kForced;
   request.header.marks.is_deputy = election.asked_early_at.has_value();
+  request.header.marks.inherits = step.state.handover.is_inheritance;
   step.send(node, std::move(request));
 }
 

@@ -55,6 +55,12 @@ struct Stored {  // the answer to Persist
   quorum::Promises::Number number = 0;
   bool is_stored = false;
 };
+// Of a primary with primary-max-lag: see lag_floor.h.
+struct LagSeen {
+  Duration bound{};
+  quorum::Position floor{};         // has no id until a replica has been within the bound
+  std::size_t replicas_within = 0;  // that have confirmed it
+};
 // The state of our data: reported at each tick, and whenever a handover waits for it.
 inline constexpr Duration kNeverHeard = std::chrono::hours(24 * 365);
 struct DataSeen {
@@ -72,6 +78,7 @@ struct DataSeen {
   std::optional<SlotSet> saved{};
   SlotSet departed{};
   std::optional<quorum::History> history{};  // of a replica
+  std::optional<LagSeen> lag{};
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
   std::optional<CopyReport> told_copy() const {

@@ -28,6 +28,7 @@ enum class ExtensionType : std::uint16_t {
   our_client_port = 0x425c,
   unsaved = 0x425d,  // a bitmap of slots
   copy = 0x425e,     // the age and the history of a replica's data
+  floor = 0x425f,    // of a primary with primary-max-lag
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -145,6 +146,9 @@ void write_extensions(Writer& out, const Gossip& gossip) {
     data.bytes(gossip.copy->history.text());
     write_extension(out, ExtensionType::copy, data.bytes());
   }
+  if (gossip.floor)
+    write_extension(out, ExtensionType::floor,
+                    gossip.floor->replid.empty() ? "" : gossip.floor->text());
   if (!gossip.ended.empty()) {
     Writer data;
     for (const NodeId& id : gossip.ended) data.bytes(id.text());
@@ -164,11 +168,12 @@ void write_extensions(Writer& out, const Gossip& gossip) {
 std::uint16_t count_extensions(const Gossip& gossip) {
   const auto labels = std::ranges::count_if(
       kLabels, [&](const LabelKind& each) { return !(gossip.labels.*each.label).empty(); });
-  return static_cast<std::uint16_t>(
-      static_cast<std::size_t>(labels) + gossip.forgotten.size() +
-      (gossip.labels.client_port != 0) + (gossip.labels.client_tls_port != 0) +
-      !gossip.shard.is_none() + is_special(gossip) + !gossip.ended.empty() +
-      !gossip.unsaved.empty() + gossip.copy.has_value() + group(gossip.open_slots).size());
+  return static_cast<std::uint16_t>(static_cast<std::size_t>(labels) + gossip.forgotten.size() +
+                                    (gossip.labels.client_port != 0) +
+                                    (gossip.labels.client_tls_port != 0) + !gossip.shard.is_none() +
+                                    is_special(gossip) + !gossip.ended.empty() +
+                                    !gossip.unsaved.empty() + gossip.copy.has_value() +
+                                    gossip.floor.has_value() + group(gossip.open_slots).size());
 }
 
 Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
@@ -193,6 +198,9 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
     if (auto history = quorum::History::parse(text.substr(0, text.find('\0'))))
       gossip.copy = CopyReport{*std::move(history), age_s};
   }
+  if (type == ExtensionType::floor)
+    gossip.floor =
+        quorum::Position::parse(bytes.substr(0, bytes.find('\0'))).value_or(quorum::Position{});
   if (type == ExtensionType::replica) {
     gossip.priority = static_cast<int>(data.number<std::uint32_t>() & 0x7fffffff);
     const auto feeder = data.id(true);

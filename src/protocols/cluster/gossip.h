@@ -48,6 +48,8 @@ struct Gossip {  // of PING, PONG, MEET
   // Between servers of ours: nodes whose process has ended, as the sender finds: see failures.h.
   std::vector<NodeId> ended{};
   SlotSet unsaved{};  // between servers of ours: see departures.h
+  // Of a primary of ours with primary-max-lag: see lag_floor.h. It has no id while it is unknown.
+  std::optional<quorum::Position> floor{};
   // Earlier versions of ours read the zone in the extension that Valkey has for a port. So the
   // zone and the ports have other numbers between our servers.
   bool has_our_numbers = false;
@@ -55,7 +57,7 @@ struct Gossip {  // of PING, PONG, MEET
   bool operator==(const Gossip& other) const {  // in what it says, however it is written
     const auto said = [](const Gossip& g) {
       return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
-                      g.ended, g.unsaved, g.copy);
+                      g.ended, g.unsaved, g.copy, g.floor);
     };
     return said(*this) == said(other);
   }

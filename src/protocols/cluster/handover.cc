@@ -110,8 +110,11 @@ bool offer_handover(Step& step) {
 void on_handover_request(const Node& sender, Step& step) {
   if (sender.id == step.self().primary) {
     if (step.state.settings.no_failover) return;  // it may not know yet
+    Handover& handover = step.state.handover;
+    if (sender.marks.is_behind && handover.until && !handover.is_inheritance) return;  // an order
     if (const Result<> started = start_handover(HandoverKind::agreed, step); !started)
-      step.log(Level::warning, started.error().describe());
+      return step.log(Level::warning, started.error().describe());
+    handover.is_inheritance = sender.marks.is_behind;
     return;
   }
   if (!step.self().is_primary() || sender.primary != step.state.id) return;

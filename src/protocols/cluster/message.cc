@@ -18,9 +18,9 @@ constexpr std::size_t kUnusedBytes = 11;
 constexpr Bytes kUnpacks = "By";  // where Redis has zeros
 constexpr std::size_t kGossipBytes = 104;
 // In the order of their bits, from the lowest.
-constexpr std::array kMarkBits = {&Marks::watches,  &Marks::suspects,  &Marks::has_vanished,
-                                  &Marks::disowns,  &Marks::is_deputy, &Marks::has_restarted,
-                                  &Marks::is_behind};
+constexpr std::array kMarkBits = {&Marks::watches,   &Marks::suspects,  &Marks::has_vanished,
+                                  &Marks::disowns,   &Marks::is_deputy, &Marks::has_restarted,
+                                  &Marks::is_behind, &Marks::inherits};
 
 bool has_gossip(MessageType type) {
   return type == MessageType::ping || type == MessageType::pong || type == MessageType::meet;

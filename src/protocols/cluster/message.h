@@ -55,6 +55,7 @@ struct Marks {
   bool is_deputy = false;      // the receiver; in a vote request the sender, which asks early
   bool has_restarted = false;  // the sender, which has not served since: see comeback.h
   bool is_behind = false;      // the sender wants to be replaced
+  bool inherits = false;       // in a vote request: see Handover::is_inheritance
   bool operator==(const Marks&) const = default;
 };
 

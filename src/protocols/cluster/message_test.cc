@@ -81,8 +81,9 @@ TEST(Message, says_nothing_that_nodes_conf_cannot_hold) {
 }
 
 TEST(Message, carries_each_mark_between_servers_of_ours_only) {
-  for (const auto mark : {&Marks::watches, &Marks::suspects, &Marks::has_vanished, &Marks::disowns,
-                          &Marks::is_deputy, &Marks::has_restarted, &Marks::is_behind}) {
+  for (const auto mark :
+       {&Marks::watches, &Marks::suspects, &Marks::has_vanished, &Marks::disowns, &Marks::is_deputy,
+        &Marks::has_restarted, &Marks::is_behind, &Marks::inherits}) {
     Message message = ping();
     message.header.marks.*mark = true;
     EXPECT_EQ(decode(encode(message)).value().header.marks, Marks());
@@ -111,6 +112,15 @@ TEST(Message, carries_all_extensions) {
   EXPECT_EQ(bytes.size(), 2256U + 104 + 2 * (8 + 16) + 3 * (8 + 8) + 2 * (8 + 48) + (8 + 40) +
                               (8 + 48) + 2 * (8 + 48) + (8 + 80));
   EXPECT_EQ(decode(bytes).value(), message);
+}
+
+TEST(Message, carries_a_lag_floor_even_while_it_is_unknown) {
+  Message message = ping();
+  message.header.message_flags = kHasExtensions;
+  for (const quorum::Position& floor : {quorum::Position{}, {std::string(40, 'a'), 1234567}}) {
+    message.body = Gossip{.floor = floor};
+    EXPECT_EQ(decode(encode(message)).value(), message);
+  }
 }
 
 TEST(Message, that_module_sends_has_thirteen_bytes_before_its_data) {

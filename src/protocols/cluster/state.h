@@ -10,6 +10,7 @@
 //   vanished    machines without power             fence     a cut-off primary stops early
 //   comeback    a primary that restarts with fewer data
 //   departures  moved slots that their new owner has not saved yet
+//   lag_floor   replicas that lag by more than primary-max-lag
 //   replica_migration    replicas move to primaries that have none
 //
 // Vocabulary   A *voter* is a primary that owns slots. A *majority* is one of all voters. *Told* is
@@ -129,6 +130,10 @@ struct Node {
   std::optional<Instant> loaded_at{};   // when it first said that it is not
   Instant load_logged_until{};
 
+  // Of a primary: see lag_floor.h.
+  std::optional<quorum::Position> floor{};  // at offset 0 if it has no bound; nullopt: not told yet
+  std::optional<Instant> behind_since{};    // when it first told us that it is behind
+
   // See fence.h.
   std::optional<Instant> deputy_until{};  // it is our deputy, and its term ends then
   Instant appointed_until{};              // until then our answers may tell it so
@@ -247,6 +252,8 @@ struct State {
   Instant comeback_until{};           // see comeback.h
   bool awaits_replicas = false;
   std::optional<Behind> behind;
+  quorum::Position told_floor{};  // to all voters at once: see lag_floor.h
+  Instant floor_told_at{};
   Rng rng;
 
  private:

@@ -41,6 +41,9 @@ struct Handover {  // CLUSTER FAILOVER: the primary's side, or the replica's
   NodeId replica{};                       // the replica that asks for it
   std::optional<std::uint64_t> offset{};  // behind which nothing is written
   bool can_start = false;
+  // The primary has offered its place because it has lost data. No person has ordered that, and
+  // writes may be lost.
+  bool is_inheritance = false;
 };
 
 struct PendingVote {

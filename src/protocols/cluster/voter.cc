@@ -7,6 +7,7 @@
 #include "protocols/cluster/election.h"
 #include "protocols/cluster/failures.h"
 #include "protocols/cluster/fence.h"
+#include "protocols/cluster/lag_floor.h"
 
 namespace banyan::cluster {
 namespace {
@@ -39,6 +40,10 @@ const char* refusal(const Node& candidate, const Header& header, Step& step) {
     return "the primary that this node replaced may have voted in that epoch";
   if (candidate.is_primary() || !primary) return "it is not a replica of a known primary";
   if (is_premature(*primary, header, step)) return "its primary has not failed";
+  const bool is_automatic = (header.message_flags & kForced) == 0 || header.marks.inherits;
+  if (is_automatic && is_below_floor(header.offset, *primary, state))
+    return "it lacks more writes than primary-max-lag allows. If the other nodes of its shard are "
+           "permanently lost, send it CLUSTER FAILOVER FORCE, which gives up those writes";
   if (!primary->voted_for.is_none() && primary->voted_for != candidate.id &&
       step.now - primary->voted_at < kRevote)
     return "this node has just voted for another replica of the same primary";

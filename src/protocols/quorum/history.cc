@@ -15,13 +15,6 @@ namespace {
 constexpr std::size_t kLineSizeMax = 100;  // limits the memory that a peer's message can take
 constexpr std::array kTenureNames = {"settled", "restarted", "blank", "ordered"};
 
-std::optional<Position> parse_position(Bytes text) {
-  const Bytes replid = take_until(text, '@');
-  const std::int64_t offset = parse_int(text).value_or(-1);
-  if (replid.size() != 40 || offset < 0) return std::nullopt;
-  return Position{std::string(replid), offset};
-}
-
 bool reaches(const History& history, Bytes replid, std::int64_t offset) {
   return std::ranges::any_of(history.line, [&](const Position& end) {
     return end.replid == replid && end.offset >= offset;
@@ -45,8 +38,17 @@ bool has_last_write(const History& history, const History& of) {
 
 }  // namespace
 
+std::string Position::text() const { return fmt::format("{}@{}", replid, offset); }
+
+std::optional<Position> Position::parse(Bytes text) {
+  const Bytes id = take_until(text, '@');
+  const std::int64_t number = parse_int(text).value_or(-1);
+  if (id.size() != 40 || number < 0) return std::nullopt;
+  return Position{std::string(id), number};
+}
+
 std::string History::text() const {
-  std::string text = last_write ? fmt::format("{}@{}", last_write->replid, last_write->offset) : "";
+  std::string text = last_write ? last_write->text() : "";
   for (const Position& end : line)
     text += fmt::format("{}{}@{}", &end == line.data() ? '/' : ';', end.replid, end.offset);
   return text;
@@ -54,9 +56,9 @@ std::string History::text() const {
 
 std::optional<History> History::parse(Bytes text) {
   const Bytes write = take_until(text, '/');
-  History history{.last_write = parse_position(write)};
+  History history{.last_write = Position::parse(write)};
   while (!text.empty() && history.line.size() < kLineSizeMax) {
-    const auto end = parse_position(take_until(text, ';'));
+    const auto end = Position::parse(take_until(text, ';'));
     if (!end) return std::nullopt;
     history.line.push_back(*end);
   }
@@ -66,6 +68,10 @@ std::optional<History> History::parse(Bytes text) {
 }
 
 bool History::has_followed(Bytes replid) const { return reaches(*this, replid, 0); }
+
+bool History::contains(const Position& position) const {
+  return reaches(*this, position.replid, position.offset);
+}
 
 Relation compare(const History& first, const History& second) {
   const bool has = has_last_write(first, second), is_had = has_last_write(second, first);

@@ -26,6 +26,9 @@ struct Position {
   std::string replid;
   std::int64_t offset = 0;
   bool operator==(const Position&) const = default;
+
+  std::string text() const;  // "id@40"
+  static std::optional<Position> parse(Bytes text);
 };
 
 struct History {
@@ -40,6 +43,7 @@ struct History {
 
   Bytes id() const { return line.empty() ? Bytes() : Bytes(line.back().replid); }
   bool has_followed(Bytes replid) const;
+  bool contains(const Position& position) const;  // the whole stream up to there
 };
 
 enum class Relation : std::uint8_t {

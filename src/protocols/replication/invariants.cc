@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "protocols/quorum/lag_floor.h"
 #include "protocols/replication/failover.h"
+#include "protocols/replication/lag_bound.h"
 #include "protocols/replication/leadership.h"
 #include "protocols/replication/primary_clock.h"
 #include "protocols/replication/replica_feed.h"
@@ -110,6 +112,17 @@ void SnapshotPlan::Invariants::check() const {
 void PrimaryClock::Invariants::check() const {
   if (actions_.has<primary_clock::AppendPing>()) CHECK(core_.is_primary_ && !core_.is_paused_);
   if (actions_.has<primary_clock::DropBacklog>()) CHECK(core_.is_primary_ && core_.replicas_ == 0);
+}
+
+void LagBound::Invariants::check() const {
+  CHECK(core_.floor_ >= floor_);
+  CHECK(core_.floor_ == floor_ || view_.confirmed >= core_.floor_);
+  CHECK((core_.state_ == State::within) == (core_.writes_until_ > now_));
+  if (core_.state_ != State::within) return;
+  const Instant oldest_allowed = core_.writes_until_ - quorum::tolerated_lag(core_.bound_);
+  CHECK(oldest_allowed <= now_ && view_.confirmed >= core_.due_);
+  for (const Growth& growth : core_.recent_)
+    CHECK(growth.since >= oldest_allowed || view_.confirmed >= growth.end);
 }
 
 }  // namespace banyan::replication

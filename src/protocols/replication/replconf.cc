@@ -88,6 +88,7 @@ ReplConfOutcome read_ack(const std::vector<std::string>& words, std::size_t at) 
   outcome.ack.offset = *offset;
   if (words.size() > at + 3 && equals_ignoring_case(words[at + 2], "fack"))
     outcome.ack.fsynced = parse_offset(words[at + 3]);
+  outcome.ack.never_leads = words[words.size() - 2] == kNeverLeads && words.back() == "1";
   return outcome;
 }
 

@@ -68,9 +68,14 @@ struct ReplicaProfile {
   bool is_valkey_9() const;
 };
 
+// A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
+// Other primaries ignore them.
+inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
+
 struct Ack {
   std::int64_t offset = 0;
   std::optional<std::int64_t> fsynced;
+  bool never_leads = false;
 };
 
 struct ReplConfOutcome {

@@ -151,6 +151,12 @@ class ReplicaFeed {
   Duration lag(Instant now) const { return now - ack_time_; }
   // In doubt: its acknowledgements do not count.
   bool is_in_doubt() const { return in_doubt_; }
+  // Whether it has what it has acknowledged, and a failover could promote it. A replica without a
+  // port is a tool.
+  bool could_lead() const {
+    return state_ == State::online && has_acked_ && !in_doubt_ && !never_leads_ &&
+           profile_.listening_port != 0;
+  }
   // "10.0.0.7:6379", as log lines name it.
   std::string name() const;
   bool has_same_name_as(const ReplicaFeed& other) const;
@@ -191,6 +197,7 @@ class ReplicaFeed {
   std::int64_t stream_from_ = 0;
   std::int64_t acked_ = 0;
   bool has_acked_ = false;
+  bool never_leads_ = false;
   std::int64_t fsynced_ = 0;
   Instant ack_time_{};
   Instant keep_alive_time_{};

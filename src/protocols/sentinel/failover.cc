@@ -10,6 +10,7 @@
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/handover.h"
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/lag_floor.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
 #include "protocols/sentinel/opinion.h"
@@ -125,6 +126,7 @@ void select(Group& group, Step& step) {
   const Peer* chosen = select_replica(group, step);
   if (!chosen) {
     group.failover.lacked_replica = true;
+    explain_floor(group, step);
     return abort(group, "-failover-abort-no-good-slave", step);
   }
   DCHECK(chosen->commands.is_up() && chosen->info && chosen->info->priority != 0);

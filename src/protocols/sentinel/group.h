@@ -101,6 +101,8 @@ struct Peer {
   AwakeInstant stamped_at{};
   std::optional<AwakeInstant> lease_sent_at{};
   bool is_lease_given = false;  // by what was sent then
+  AwakeInstant floor_asked_at{};
+  bool awaits_floor = false;  // on the present connection
   Route route{};
   std::optional<Address> listed_as{};  // by its primary, which knows it by no other name
   std::set<std::string> missing_rights{};
@@ -212,6 +214,7 @@ struct Group {
   std::optional<AwakeInstant> agreed_down_since{};
   Failover failover;
   Lease lease{};
+  std::vector<quorum::Position> floors{};  // see lag_floor.h; one for each replication id
   // The last primary, if it could not be reached when it was replaced: it may still accept writes.
   PeerId unaware = 0;
   std::optional<AwakeInstant> given_back_at{};  // the last attempt to give the role back

@@ -270,4 +270,10 @@ bool is_unfit(const Peer& primary) {
          (primary.info && primary.info->is_behind);
 }
 
+const quorum::History& served_history(const Peer& primary) {
+  const bool serves = primary.info && !primary.info->is_loading && !primary.info->has_only_loaded &&
+                      !is_unfit(primary);
+  return serves ? primary.info->history : primary.member_history;
+}
+
 }  // namespace banyan::sentinel

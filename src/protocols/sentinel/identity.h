@@ -38,5 +38,8 @@ bool outdoes(const Peer& peer, const Peer& primary);
 bool may_order(const Peer& peer);
 // The primary answers, but it is a stranger, or it has lost writes that a replica still has.
 bool is_unfit(const Peer& primary);
+// What the group's primary had when it last served, as far as we know. It has no line if the
+// primary died before we got its INFO.
+const quorum::History& served_history(const Peer& primary);
 
 }  // namespace banyan::sentinel

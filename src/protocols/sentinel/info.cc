@@ -67,6 +67,9 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (name == "dropped_writes") info.dropped_writes = integer(0);
   if (name == "dropped_writes_file") info.dropped_file = value;
   if (name == "quorum_state") info.has_quorum = true;
+  if (name == "primary_max_lag_ms")
+    info.lag_bound =
+        std::chrono::milliseconds(std::clamp<std::int64_t>(integer(0), 0, kSecondsMax));
   if (name == "quorum_self") info.is_voter = !value.empty();
   if (name == "role") info.is_replica = value == "slave";
   if (resp::info_index(name, "db")) info.has_keys = true;

@@ -30,6 +30,7 @@ struct Info {
   std::int64_t dropped_writes = 0;
   std::string dropped_file;
   quorum::Tenure tenure = quorum::Tenure::settled;  // of a primary
+  Duration lag_bound{};                             // primary-max-lag
   // Of a Banyan primary:
   bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
   bool is_asking = false;                // it has restarted, and serves no clients yet

@@ -63,6 +63,7 @@ class CommandLink : public Link {
     opinion,
     handover,
     lease,
+    floor,
     route,
     rights,
     other

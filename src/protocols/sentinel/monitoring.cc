@@ -265,6 +265,7 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step) 
     peer.is_info_current = false;
     peer.info_asked_at.reset();
     peer.lease_sent_at.reset();
+    peer.awaits_floor = false;
     peer.stamp = 0;  // of a clock that may have been another
     peer.route.unchecked = {event.local_host, event.local_port};
     peer.are_rights_checked = false;

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/lag_floor.h"
 #include "protocols/sentinel/loading.h"
 
 namespace banyan::sentinel {
@@ -100,14 +101,6 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
          holds_data(*replica.info);
 }
 
-// What the group's primary had when it last served, as far as we know. It has no line if the
-// primary died before we got its INFO.
-const quorum::History& served_history(const Peer& primary) {
-  const bool serves = primary.info && !primary.info->is_loading && !primary.info->has_only_loaded &&
-                      !is_unfit(primary);
-  return serves ? primary.info->history : primary.member_history;
-}
-
 bool shares_history(const Group& group, const Peer& replica) {
   const Bytes id = served_history(group.primary).id();
   return id.empty() ? !group.settings.has_strict_history : replica.info->replid == id;
@@ -133,6 +126,13 @@ bool may_succeed(const Group& group, const Peer& replica) {
   if (relation == Relation::contained && !primary.is_down() && is_unordered) return false;
   return info.history.has_followed(served.id()) || quorum::has_all_of(info.history, served) ||
          (relation == Relation::contained && !has_restarted(info));
+}
+
+// A handover loses nothing, and a person may accept the loss.
+bool loses_too_much(const Group& group, const Peer& replica) {
+  const Order& order = group.failover.order;
+  return !order.is_coordinated && !(order.is_forced && !order.is_plain) &&
+         !is_promoted_by_hand(*replica.info) && is_below_floor(group, replica);
 }
 
 // Among replicas that have followed the primary to its end, the priority decides, as in Redis.
@@ -196,7 +196,8 @@ Peer* select_replica(Group& group, const Step& step) {
   };
   std::vector<Peer*> candidates;
   for (Peer& replica : group.replicas)
-    if (is_fit(replica) && may_succeed(group, replica)) candidates.push_back(&replica);
+    if (is_fit(replica) && may_succeed(group, replica) && !loses_too_much(group, replica))
+      candidates.push_back(&replica);
   const auto rank = [&](const Peer* replica) {
     const Info& info = *replica->info;
     const bool is_outdone = std::ranges::any_of(

@@ -7,6 +7,7 @@
 // coordinated failover chooses only among the replicas that are connected directly to the primary.
 //
 // A server that has restarted is not chosen while another member is loading its files (loading.h).
+// A replica that lacks more than primary-max-lag allows is not chosen either (lag_floor.h).
 //
 // A replica whose history is contained in that of another comes last, unless both have followed the
 // primary to its end. Next, one that a person has promoted goes first, then those with the history

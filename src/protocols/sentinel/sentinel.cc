@@ -8,6 +8,7 @@
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/failover.h"
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/lag_floor.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/loading.h"
 #include "protocols/sentinel/monitoring.h"
@@ -79,6 +80,7 @@ void Sentinel::tick(Instant now, Actions& out) {
   for (Group& group : groups_) {
     watch(group, step);
     renew_lease(group, step);
+    ask_primary_for_floor(group, step);
     decide(group, step);
   }
   answer_pending(step);
@@ -196,6 +198,8 @@ void Sentinel::handle(const Replied& event, Step& step) {
       break;
     case CommandLink::Request::lease:
       return on_lease(*group, peer, event.reply, step);
+    case CommandLink::Request::floor:
+      return on_floor(*group, peer, event.reply);
     case CommandLink::Request::route:
       return on_route(peer, event.reply);
     case CommandLink::Request::rights:

@@ -1,0 +1,136 @@
+#include "node/replication/bounded_lag.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "node/clients/all_workers.h"
+#include "node/clients/pause.h"
+#include "node/log/acknowledgements.h"
+#include "node/log/log_history.h"
+#include "protocols/quorum/lag_floor.h"
+
+namespace banyan::node {
+
+static_assert(config::kPrimaryMaxLagMin >= quorum::kLagBoundMin);
+
+// Quorum mode loses no acknowledged write, so it needs no bound.
+Duration BoundedLag::setting() const {
+  const config::Replication& settings = node_.settings().replication;
+  return settings.needs_quorum() ? Duration{} : settings.primary_max_lag;
+}
+
+void BoundedLag::configure() {
+  Worker& main = node_.main_worker();
+  if (std::exchange(told_, setting()) != told_)
+    main.loop().post([this, &main] {
+      const Worker::Inside inside(main);
+      node_.wake_sentinels();
+    });
+  const Duration bound = node_.policy().is_replica ? Duration{} : setting();
+  if (bound == core_.bound()) return;
+  core_.reset(bound, node_.log().next().bytes(), main.loop().precise_now());
+  // Only the deadline changes here, because a promotion has not finished its other changes yet.
+  publish();
+  main.loop().post([this, &main] {
+    const Worker::Inside inside(main);
+    look();
+  });
+}
+
+void BoundedLag::look() {
+  const State before = core_.state();
+  if (before == State::off) return;
+  const Instant now = node_.main_worker().loop().precise_now();
+  std::vector<LogLine> lines;
+  core_.look({.log_end = node_.log().next().bytes(), .confirmed = best_confirmed()}, now, lines);
+  for (const LogLine& line : lines) node_.logger().write(line);
+  if (core_.wants_ack() && !node_.pause().stills_log()) {
+    node_.acknowledgements().request_now();
+    core_.on_ack_requested(static_cast<std::int64_t>(Acknowledgements::kRequest.size()));
+  }
+  publish();
+  if (core_.state() == before) return;
+  if (core_.state() == State::delaying) note_progress();
+  if (core_.state() == State::refusing) replace_stuck_links();
+}
+
+std::optional<std::int64_t> BoundedLag::best_confirmed() const {
+  std::optional<std::int64_t> best;
+  for (const auto& [id, feed] : replicas_.all())
+    if (feed->core().could_lead()) best = std::max(best.value_or(0), feed->core().acked());
+  return best;
+}
+
+void BoundedLag::publish() {
+  dispatch::Policy& policy = node_.policy();
+  Worker& main = node_.main_worker();
+  const Instant before = std::exchange(published_until_, core_.writes_until());
+  policy.lag_lease.set(published_until_);
+  // The clock is read afterwards, so it is past any deadline at which a worker has held a client.
+  bool has_news = published_until_ > before && before <= main.loop().precise_now();
+  if (const bool refuses = core_.state() == State::refusing; policy.replicas_lag != refuses) {
+    has_news = true;
+    main.alone([&] {
+      policy.replicas_lag = refuses;
+      policy.refresh();
+    });
+  }
+  if (has_news) retry_paused_clients(node_);
+  const std::optional<std::int64_t> offset = core_.floor();
+  const std::scoped_lock lock(mutex_);
+  if (!offset) floor_.reset();
+  if (offset && (!floor_ || floor_->offset != *offset))
+    floor_ = {.replid = std::string(node_.log_history().now().id.text()), .offset = *offset};
+}
+
+void BoundedLag::note_progress() {
+  acked_before_.clear();
+  for (const auto& [id, feed] : replicas_.all())
+    if (feed->core().could_lead()) acked_before_.emplace(id, feed->core().acked());
+}
+
+// A replica that has reported in during the whole delay, but has received nothing, has a connection
+// that is stuck in one direction. TCP waits ever longer between its attempts, up to minutes. A new
+// connection starts afresh and may take another route. It is tried once, and only if the backlog
+// spares the replica a full synchronisation.
+void BoundedLag::replace_stuck_links() {
+  const Instant now = node_.main_worker().loop().now();
+  const std::int64_t held_from =
+      node_.log().next().bytes() - node_.settings().replication.backlog_bytes / 2;
+  for (const auto& [id, acked] : std::exchange(acked_before_, {})) {
+    Feed* const feed = replicas_.find(id);
+    if (feed == nullptr || feed->core().acked() != acked || acked < held_from ||
+        feed->core().lag(now) > quorum::kAckPeriod + quorum::kTick)
+      continue;
+    node_.logger().warning(
+        "Replica {} reports in, but has received no writes for more than a second. Its connection "
+        "is closed, so that it opens a new one.",
+        feed->core().name());
+    feed->break_off();
+  }
+}
+
+std::optional<quorum::Position> BoundedLag::floor() const {
+  const std::scoped_lock lock(mutex_);
+  return floor_;
+}
+
+std::size_t BoundedLag::replicas_within() const {
+  return static_cast<std::size_t>(std::ranges::count_if(replicas_.all(), [&](const auto& each) {
+    return each.second->core().could_lead() && each.second->core().acked() >= core_.floor();
+  }));
+}
+
+std::string BoundedLag::info() const {
+  if (setting() == Duration{}) return "";
+  std::string lines = fmt::format("primary_max_lag_ms:{}\r\n", setting() / 1ms);
+  if (core_.state() == State::off) return lines;
+  return lines + fmt::format(
+                     "primary_max_lag_state:{}\r\nprimary_max_lag_delayed_ms:{}\r\n"
+                     "primary_max_lag_refused_ms:{}\r\n",
+                     to_string(core_.state()), core_.time_delayed() / 1ms,
+                     core_.time_refused() / 1ms);
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,53 @@
+// BoundedLag: the driver of LagBound. It holds and refuses writes for primary-max-lag, and keeps
+// the lag floor for Sentinels and the cluster.
+//
+// Threads   The main worker's, inside the gate. floor(): any thread. INFO reads alone on the node.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "node/replication/replicas.h"
+#include "protocols/quorum/history.h"
+#include "protocols/replication/lag_bound.h"
+
+namespace banyan::node {
+
+class BoundedLag {
+ public:
+  BoundedLag(Node& node, Replicas& replicas) : node_(node), replicas_(replicas) {}
+
+  // Called when the settings or the role have changed. A new primary must call it before its first
+  // write.
+  void configure();
+  // Called at each tick, and when a replica has acknowledged more.
+  void look();
+
+  const replication::LagBound& core() const { return core_; }
+  std::optional<quorum::Position> floor() const;
+  // The number of replicas that could be promoted and have confirmed the floor.
+  std::size_t replicas_within() const;
+  std::string info() const;  // empty without the setting
+
+ private:
+  using State = replication::LagBound::State;
+
+  Duration setting() const;
+  std::optional<std::int64_t> best_confirmed() const;
+  void publish();
+  void note_progress();
+  void replace_stuck_links();
+
+  Node& node_;
+  Replicas& replicas_;
+  replication::LagBound core_;
+  Duration told_{};  // the setting that Sentinels know
+  Instant published_until_ = Instant::max();
+  std::map<std::uint64_t, std::int64_t> acked_before_;  // by feed, when the delay began
+  mutable std::mutex mutex_;                            // guards floor_
+  std::optional<quorum::Position> floor_;
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,24 @@
+// LagFloor: what a replica must have to replace a primary with primary-max-lag
+// (protocols/quorum/lag_floor.h).
+//
+// The primary includes its floor in its gossip. While all its replicas have confirmed the floor,
+// any of them may take over, and the usual pings are enough. Otherwise it pings the voters and its
+// replicas several times within the bound.
+//
+// Invariants   A voter votes for a replica below the floor only if a person has ordered the
+//              failover, if the primary hands over all its writes, or if no node of the shard has
+//              reached the floor. Floors are kept only in memory.
+// Threads      None.
+#pragma once
+
+#include "protocols/cluster/state.h"
+
+namespace banyan::cluster {
+
+void tell_floor(Step& step);  // each tick
+void on_floor(Node& sender, const Gossip& gossip, Step& step);
+// Whether a replica of `primary` that has this offset would lose more than the bound allows, while
+// another node may still have those writes.
+bool is_below_floor(std::uint64_t offset, const Node& primary, const State& state);
+
+}  // namespace banyan::cluster
