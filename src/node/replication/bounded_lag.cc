@@ -39,8 +39,7 @@ void BoundedLag::configure() {
 }
 
 void BoundedLag::look() {
-  const State before = core_.state();
-  if (before == State::off) return;
+  if (core_.state() == State::off) return;
   const Instant now = node_.main_worker().loop().precise_now();
   std::vector<LogLine> lines;
   core_.look({.log_end = node_.log().next().bytes(), .confirmed = best_confirmed()}, now, lines);
@@ -50,9 +49,12 @@ void BoundedLag::look() {
     core_.on_ack_requested(static_cast<std::int64_t>(Acknowledgements::kRequest.size()));
   }
   publish();
-  if (core_.state() == before) return;
-  if (core_.state() == State::delaying) note_progress();
-  if (core_.state() == State::refusing) replace_stuck_links();
+}
+
+void BoundedLag::tick() {
+  look();
+  if (core_.state() == State::off || core_.state() == State::within) return progress_.clear();
+  replace_stuck_links();
 }
 
 std::optional<std::int64_t> BoundedLag::best_confirmed() const {
@@ -84,31 +86,30 @@ void BoundedLag::publish() {
     floor_ = {.replid = std::string(node_.log_history().now().id.text()), .offset = *offset};
 }
 
-void BoundedLag::note_progress() {
-  acked_before_.clear();
-  for (const auto& [id, feed] : replicas_.all())
-    if (feed->core().could_lead()) acked_before_.emplace(id, feed->core().acked());
-}
-
-// A replica that has reported in during the whole delay, but has received nothing, has a connection
-// that is stuck in one direction. TCP waits ever longer between its attempts, up to minutes. A new
-// connection starts afresh and may take another route. It is tried once, and only if the backlog
-// spares the replica a full synchronisation.
+// A replica that goes on reporting in, but receives nothing, has a connection that is stuck in one
+// direction. TCP waits ever longer between its attempts, up to minutes. A new connection starts
+// afresh and may take another route. It is tried once at each offset, because a large value may
+// merely be slow, and only if the backlog spares the replica a full synchronisation.
 void BoundedLag::replace_stuck_links() {
   const Instant now = node_.main_worker().loop().now();
   const std::int64_t held_from =
       node_.log().next().bytes() - node_.settings().replication.backlog_bytes / 2;
-  for (const auto& [id, acked] : std::exchange(acked_before_, {})) {
-    Feed* const feed = replicas_.find(id);
-    if (feed == nullptr || feed->core().acked() != acked || acked < held_from ||
-        feed->core().lag(now) > quorum::kAckPeriod + quorum::kTick)
-      continue;
+  replicas_.for_each([&](Feed& feed) {
+    const replication::ReplicaFeed& replica = feed.core();
+    if (!replica.could_lead()) return;
+    const Progress present{.acked = replica.acked(), .since = now};
+    Progress& progress = progress_.try_emplace(replica.name(), present).first->second;
+    if (progress.acked != present.acked) progress = present;
+    const Instant reported_at = now - replica.lag(now);
+    if (core_.state() != State::refusing || reported_at - progress.since < quorum::kAckPeriod ||
+        progress.acked < held_from || std::exchange(progress.was_reset, true))
+      return;
     node_.logger().warning(
         "Replica {} reports in, but has received no writes for more than a second. Its connection "
         "is closed, so that it opens a new one.",
-        feed->core().name());
-    feed->break_off();
-  }
+        replica.name());
+    feed.break_off();
+  });
 }
 
 std::optional<quorum::Position> BoundedLag::floor() const {

@@ -22,8 +22,9 @@ class BoundedLag {
   // Called when the settings or the role have changed. A new primary must call it before its first
   // write.
   void configure();
-  // Called at each tick, and when a replica has acknowledged more.
+  // Called when a replica has acknowledged more.
   void look();
+  void tick();
 
   const replication::LagBound& core() const { return core_; }
   std::optional<quorum::Position> floor() const;
@@ -34,10 +35,15 @@ class BoundedLag {
  private:
   using State = replication::LagBound::State;
 
+  struct Progress {
+    std::int64_t acked = 0;
+    Instant since{};
+    bool was_reset = false;  // its connection, at this offset
+  };
+
   Duration setting() const;
   std::optional<std::int64_t> best_confirmed() const;
   void publish();
-  void note_progress();
   void replace_stuck_links();
 
   Node& node_;
@@ -45,8 +51,8 @@ class BoundedLag {
   replication::LagBound core_;
   Duration told_{};  // the setting that Sentinels know
   Instant published_until_ = Instant::max();
-  std::map<std::uint64_t, std::int64_t> acked_before_;  // by feed, when the delay began
-  mutable std::mutex mutex_;                            // guards floor_
+  std::map<std::string, Progress> progress_;  // of each replica, by name, while writes are held
+  mutable std::mutex mutex_;                  // guards floor_
   std::optional<quorum::Position> floor_;
 };
 

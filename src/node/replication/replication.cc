@@ -102,7 +102,7 @@ void Replication::tick() {
   quorum_.tick();
   history_.tick();
   replicas_.tick();
-  bounded_lag_.look();
+  bounded_lag_.tick();
   failover_.tick();
   full_syncs_.tick();
   acknowledgements_.tick();
