@@ -215,6 +215,7 @@ struct Group {
   Failover failover;
   Lease lease{};
   std::vector<quorum::Position> floors{};  // see lag_floor.h; one for each replication id
+  AwakeInstant floors_at{};                // when they last changed
   // The last primary, if it could not be reached when it was replaced: it may still accept writes.
   PeerId unaware = 0;
   std::optional<AwakeInstant> given_back_at{};  // the last attempt to give the role back

@@ -30,17 +30,14 @@ bool is_in_force(const Group& group, const quorum::Position& floor) {
   return served.line.empty() || served.id() == floor.replid || served.contains(floor);
 }
 
-bool is_known_to_lack(const Peer& member, const quorum::Position& floor) {
-  return member.commands.is_up() && member.is_info_current && member.info &&
-         !member.info->is_loading && !member.info->history.contains(floor) &&
-         !(member.is_down() && !is_unfit(member));
-}
-
-// For example, all servers have lost power and have started from older files.
+// For example, all servers have lost power and have started from older files. An INFO from before
+// the floor proves nothing.
 bool is_lost_everywhere(const Group& group, const quorum::Position& floor) {
-  return is_known_to_lack(group.primary, floor) &&
-         std::ranges::all_of(group.replicas,
-                             [&](const Peer& each) { return is_known_to_lack(each, floor); });
+  const auto lacks = [&](const Peer& member) {
+    return member.info && member.info_at > group.floors_at && !member.info->is_loading &&
+           !member.info->history.contains(floor);
+  };
+  return lacks(group.primary) && std::ranges::all_of(group.replicas, lacks);
 }
 
 }  // namespace
@@ -63,16 +60,16 @@ void ask_sentinel_for_floor(const Group& group, Peer& sentinel, Step& step) {
                            step.out);
 }
 
-void on_floor(Group& group, Peer& peer, const resp::Value& reply) {
+void on_floor(Group& group, Peer& peer, const resp::Value& reply, Step& step) {
   peer.awaits_floor = false;
-  if (&peer == &group.leader()) {
-    if (auto floor = quorum::Position::parse(reply.text)) group.floors = {*std::move(floor)};
-    return;
-  }
+  const std::vector<quorum::Position> before = group.floors;
+  if (auto floor = quorum::Position::parse(reply.text); floor && &peer == &group.leader())
+    group.floors = {*std::move(floor)};
   for (std::size_t i = 0; i + 1 < reply.items.size(); i += 2)
     if (reply.items[i].text == "lag-floor")
       if (auto floor = quorum::Position::parse(reply.items[i + 1].text))
         merge_floor(group, *std::move(floor));
+  if (group.floors != before) group.floors_at = step.now;
 }
 
 const quorum::Position* known_floor(const Group& group) {

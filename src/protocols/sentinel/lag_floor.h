@@ -17,7 +17,7 @@ namespace banyan::sentinel {
 
 void ask_primary_for_floor(Group& group, Step& step);  // each tick
 void ask_sentinel_for_floor(const Group& group, Peer& sentinel, Step& step);
-void on_floor(Group& group, Peer& peer, const resp::Value& reply);
+void on_floor(Group& group, Peer& peer, const resp::Value& reply, Step& step);
 
 // The floor of the present primary or its predecessor; null if none is known.
 const quorum::Position* known_floor(const Group& group);

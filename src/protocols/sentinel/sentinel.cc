@@ -199,7 +199,7 @@ void Sentinel::handle(const Replied& event, Step& step) {
     case CommandLink::Request::lease:
       return on_lease(*group, peer, event.reply, step);
     case CommandLink::Request::floor:
-      return on_floor(*group, peer, event.reply);
+      return on_floor(*group, peer, event.reply, step);
     case CommandLink::Request::route:
       return on_route(peer, event.reply);
     case CommandLink::Request::rights:
