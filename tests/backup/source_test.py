@@ -1,5 +1,8 @@
 """How a source is recognised, and what happens when it moves, stops or loses its data."""
+import ctypes
 import itertools
+import json
+import os
 import re
 import select
 import shutil
@@ -17,7 +20,7 @@ from dashboard.sharded_test import NO_DELAY, start_groups
 from lib import peers, prometheus
 from lib.backup import Destination, Recorder
 from lib.cluster import ClusterClient, make_cluster
-from lib.nodes import Node, Nodes, server_path
+from lib.nodes import Node, Nodes, Skip, server_path
 from lib.wait import wait_until
 from relay.shards_test import PATIENT
 
@@ -41,6 +44,70 @@ def test_other_data_at_the_same_address_are_refused_if_only_the_ids_count(nodes:
     assert "--new-source" in destination.fail("create", url(source))
     assert destination.restored().call("KEYS", "*") == [b"precious"]
     destination.succeed("create", url(source), "--new-source")
+
+
+def go_to_machine(name: str) -> None:
+    """The programs that this test starts from now on have that host name."""
+    new_names = 0x04000000
+    if ctypes.CDLL(None, use_errno=True).unshare(new_names) != 0:
+        raise Skip(f"unshare: {os.strerror(ctypes.get_errno())}")
+    socket.sethostname(name)
+
+
+def replace_data(server: Node, key: str) -> None:
+    server.kill()
+    server.start().call("SET", key, 1)
+
+
+def test_a_local_address_on_another_machine_is_another_source(nodes: Nodes):
+    source = nodes.banyan(save="", repl_diskless_sync_delay=0)
+    for number, address in enumerate((url(source), f"redis://localhost:{source.port}")):
+        destination = Destination(nodes, nodes.folder / f"backups{number}")
+        go_to_machine("orders")
+        replace_data(source, "order")
+        destination.succeed("create", address)
+        go_to_machine("sessions")
+        replace_data(source, "session")
+        for _ in range(2):
+            said = destination.fail("create", address, "--keep", "0s")
+            assert "another machine (orders)" in said and "--new-source" in said, said
+        assert b"order" in destination.snapshot()
+        go_to_machine("orders")
+        replace_data(source, "order")
+        destination.succeed("create", address)
+        go_to_machine("sessions")
+        replace_data(source, "session")
+        destination.succeed("create", address, "--new-source")
+        go_to_machine("orders")
+        replace_data(source, "order")
+        assert "another machine (sessions)" in destination.fail("create", address)
+
+
+def test_a_source_keeps_its_destination_when_its_machine_gets_another_name(nodes: Nodes):
+    source, destination = nodes.banyan(save="3600 1"), Destination(nodes)
+    source.call("SET", "key", 1)
+    go_to_machine("first")
+    destination.succeed("create", url(source))
+    go_to_machine("second")
+    destination.succeed("create", url(source.restart()))
+    source.kill()
+    (source.folder / "dump.rdb").unlink()
+    destination.succeed("create", url(source.start()))
+
+
+def test_the_machine_of_an_earlier_version_is_known_by_its_writer(nodes: Nodes):
+    source, destination = nodes.banyan(save=""), Destination(nodes)
+    go_to_machine("orders")
+    destination.succeed("create", url(source))
+    record, = (destination.folder / "writers").iterdir()
+    members = json.loads(record.read_text())
+    del members["accepted_host"], members["accepted_machine"]
+    record.write_text(json.dumps(members))
+    replace_data(source, "key")
+    go_to_machine("sessions")
+    assert "another machine (orders)" in destination.fail("create", url(source))
+    go_to_machine("orders")
+    destination.succeed("create", url(source))
 
 
 def test_a_released_destination_is_restored_and_continued_at_another_address(nodes: Nodes):

@@ -6,6 +6,7 @@
 #include "os/daemon.h"
 #include "os/waiting.h"
 #include "programs/backup/actions.h"
+#include "programs/backup/recording/machine.h"
 #include "programs/backup/restoring/verification.h"
 #include "programs/backup/service.h"
 #include "programs/backup/store/s3_login.h"
@@ -79,10 +80,13 @@ Result<> Recording::reach_source() {
 
 Result<> Recording::serve(WriterClaim& claim, std::uint64_t& last_segment) {
   TRY(Catalog catalog, read_catalog(repository_.destination));
+  const Machine machine = own_machine(repository_.env.files());
   TRY(Start start,
-      find_start(repository_, catalog,
-                 {source_, told_.servers_name, told_.is_new_source, told_.action == Action::run,
-                  from_environment({"BANYAN_BACKUP_IDS_ONLY"}) == "yes"}));
+      find_start(
+          repository_, catalog,
+          {source_, told_.servers_name, told_.is_new_source, told_.action == Action::run,
+           from_environment({"BANYAN_BACKUP_IDS_ONLY"}) == "yes", machine, claim.accepted_on()}));
+  claim.accept_on(machine);
   last_segment = catalog.last_segment();
   std::promise<Result<>> outcome;
   os::on_loop(loop_, [&] {

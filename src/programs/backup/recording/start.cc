@@ -3,17 +3,31 @@
 #include <fmt/core.h>
 
 #include "client/url.h"
+#include "programs/backup/recording/machine.h"
 #include "resp/info_text.h"
 
 namespace banyan::backup {
 namespace {
 
-bool share_an_address(const std::string& url, const client::Deployment& servers) {
+// Whether this address may have led the last writer to another server than it leads us to.
+bool is_ambiguous(const Address& address, const Applicant& source) {
+  return source.machine.differs_from(source.last_machine) && is_local(address);
+}
+
+bool has_ambiguous_address(const Applicant& source) {
+  return std::ranges::any_of(source.shape.deployment.origins.front().servers,
+                             [&](const Address& each) { return is_ambiguous(each, source); });
+}
+
+bool share_an_address(const std::string& url, const Applicant& source) {
   const Result<client::Deployment> earlier = client::parse_url(url);
-  if (!earlier) return false;
-  const client::Origin &one = earlier->origins.front(), &other = servers.origins.front();
+  if (!earlier) return url == source.name && !has_ambiguous_address(source);
+  const client::Origin &one = earlier->origins.front(),
+                       &other = source.shape.deployment.origins.front();
   return one.sentinel_group == other.sentinel_group &&
-         std::ranges::find_first_of(one.servers, other.servers) != one.servers.end();
+         std::ranges::any_of(other.servers, [&](const Address& each) {
+           return std::ranges::count(one.servers, each) > 0 && !is_ambiguous(each, source);
+         });
 }
 
 // The log has later IDs than the description, but it can be read only with a secret key.
@@ -32,9 +46,7 @@ std::set<std::string> recorded_ids(const Repository& repository, const Catalog& 
 Result<bool> is_known_source(const Repository& repository, const Catalog& catalog,
                              const Applicant& source) {
   if (catalog.backups.empty()) return true;
-  const std::string& url = catalog.backups.back().source;
-  if (!source.is_known_by_ids_only &&
-      (url == source.name || share_an_address(url, source.shape.deployment)))
+  if (!source.is_known_by_ids_only && share_an_address(catalog.backups.back().source, source))
     return true;
   const std::set<std::string> ids = recorded_ids(repository, catalog);
   Servers servers(repository.env, source.shape.deployment);
@@ -57,10 +69,15 @@ Result<> check_source(const Repository& repository, const Catalog& catalog,
   if (source.is_new_source) return {};
   TRY(const bool is_known, is_known_source(repository, catalog, source));
   if (is_known) return {};
+  std::string earlier = catalog.backups.back().source, present = source.name;
+  if (has_ambiguous_address(source)) {
+    earlier += fmt::format(" on another machine ({})", source.last_machine.host);
+    present += fmt::format(" on this machine ({})", source.machine.host);
+  }
   return fail(fmt::format(
       "the backups in this destination were taken from {}, and the IDs of {} do not show that it "
       "has the same data; use another destination, or --new-source if it has",
-      catalog.backups.back().source, source.name));
+      earlier, present));
 }
 
 Result<RecordedState> read_last_state(const Repository& repository, const Catalog& catalog) {
@@ -84,7 +101,8 @@ Result<> resume_log(const Repository& repository, const Catalog& catalog, const 
   TRY(Segment segment, read_segment(repository.destination, repository.keys, last));
   if (segment.backup == 0) return {};
   TRY(const Backup* const backup, catalog.find_backup(segment.backup));
-  if (source.is_new_source && (backup->source != source.name || backup->open_break))
+  if (source.is_new_source &&
+      (backup->source != source.name || has_ambiguous_address(source) || backup->open_break))
     return fail("--new-source was given");
   TRY_DO(catalog.check_continuable(*backup));
   start.backup = *backup;

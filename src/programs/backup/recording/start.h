@@ -2,7 +2,8 @@
 //
 // How it works  A source is recognised by the IDs of its data, which Banyan keeps through
 //               failovers, restarts and moves. Redis does not, and a server that has lost its data
-//               has new ones, so a source at one of the last addresses is accepted too.
+//               has new ones, so a source at one of the last addresses is accepted too. A
+//               local address (machine.h) counts only on the machine on which it was accepted.
 // Threads       One thread, which must not be that of the main loop. The calls block.
 #pragma once
 
@@ -25,6 +26,8 @@ struct Applicant {
   bool is_new_source = false;  // the user accepts it, whatever the destination has
   bool continues_log = false;
   bool is_known_by_ids_only = false;  // other data may have the URL of the last backup
+  Machine machine{};                  // on which this program runs
+  Machine last_machine{};             // on which the source of the last backup was accepted
 };
 
 // Fails if the backups in the catalog are those of another source. It also removes what the last

@@ -4,10 +4,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <thread>
 
 #include "base/take_until.h"
+#include "programs/backup/recording/machine.h"
 
 namespace banyan::backup {
 namespace {
@@ -27,11 +27,6 @@ std::string identify_process(Files& files, Bytes id) {
   for (int i = 0; i < kFieldsBeforeStart; ++i) take_until(fields, ' ');
   return fmt::format("{}@{}.{}.{}@{}", id, trim(*boot), space.st_ino, ::geteuid(),
                      take_until(fields, ' '));
-}
-
-std::string own_host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 std::unexpected<Error> held_by(const WriterRecord& other, Bytes verb) {
@@ -91,7 +86,7 @@ Result<UnixMs> await_answer(const Repository& repository, WriterRecord writer,
 Result<WriterClaim> WriterClaim::take(const Repository& repository, bool takes_requests) {
   Destination& destination = repository.destination;
   WriterRecord own{.number = 1,
-                   .host = own_host_name(),
+                   .host = own_machine(repository.env.files()).host,
                    .process = identify_process(repository.env.files(), std::to_string(::getpid())),
                    .takes_requests = takes_requests};
   TRY(std::optional<WriterRecord> last, read_last_writer(destination));
@@ -99,6 +94,7 @@ Result<WriterClaim> WriterClaim::take(const Repository& repository, bool takes_r
     TRY_DO(await_end_of(repository, *last, own.process));
     own.number = last->number + 1;
     own.last_segment = last->last_segment;
+    own.accepted_on = last->accepted_on;
     own.news = {.backup = last->news.backup, .keys = last->news.keys};
   }
   if (!destination.put_if_absent(writer_name(own.number), to_bytes(own))) {

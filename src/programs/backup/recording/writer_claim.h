@@ -21,6 +21,9 @@ class WriterClaim {
   static Result<WriterClaim> take(const Repository& repository, bool takes_requests);
 
   std::uint64_t number() const { return record_.number; }
+  const Machine& accepted_on() const { return record_.accepted_on; }
+  // The source of this writer belongs in the destination. The next renewal stores that.
+  void accept_on(Machine machine) { record_.accepted_on = std::move(machine); }
   // Returns the requests for backups. Errc::read_only means that another writer has taken over.
   Result<std::set<std::string>> renew(std::uint64_t last_segment, WriterNews news);
   Result<> release(std::uint64_t last_segment, const std::optional<WriterNews>& news);

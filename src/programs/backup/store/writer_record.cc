@@ -23,6 +23,8 @@ std::string to_bytes(const WriterRecord& record) {
   return json::write_object({{"format", kFormatVersion},
                              {"host", record.host},
                              {"process", record.process},
+                             {"accepted_host", record.accepted_on.host},
+                             {"accepted_machine", record.accepted_on.id},
                              {"beats", record.beats},
                              {"last_segment", record.last_segment},
                              {"has_ended", record.has_ended},
@@ -47,6 +49,10 @@ WriterRecord parse_writer_record(Bytes text) {
                       .last_segment = number("last_segment"),
                       .has_ended = number("has_ended") != 0,
                       .takes_requests = number("takes_requests") != 0};
+  // Earlier versions name only the machine of the writer itself.
+  const resp::Value& accepted = json::member(*document, "accepted_host");
+  record.accepted_on = {accepted.is_null() ? record.host : accepted.text,
+                        json::member(*document, "accepted_machine").text};
   record.news.trouble = json::member(*document, "trouble").text;
   record.news.backup = json::member(*document, "backup").integer;
   for (const resp::Value& each : json::member(*document, "keys").items)

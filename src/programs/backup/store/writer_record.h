@@ -15,6 +15,15 @@
 
 namespace banyan::backup {
 
+struct Machine {
+  std::string host{}, id{};  // each is empty if it is not known
+
+  bool differs_from(const Machine& other) const {
+    return (!host.empty() && !other.host.empty() && host != other.host) ||
+           (!id.empty() && !other.id.empty() && id != other.id);
+  }
+};
+
 struct WriterNews {
   std::string trouble{};
   std::map<std::string, UnixMs> answers{};  // the backup that was taken for each request
@@ -31,6 +40,8 @@ struct WriterRecord {
   std::uint64_t last_segment = 0;
   bool has_ended = false, takes_requests = false;
   WriterNews news{};
+  // That of the last writer whose source was accepted. A writer that is refused passes it on.
+  Machine accepted_on{};
 
   // These are not part of the object.
   std::set<std::string> requests{};
