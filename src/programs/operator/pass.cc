@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "programs/operator/parts.h"
+#include "programs/operator/pod_size.h"
 #include "programs/operator/secrets.h"
 
 namespace banyan::kubernetes {
@@ -81,7 +82,17 @@ class Pass {
     return earlier;
   }
 
-  Result<> observe(Scene& scene) {
+  // The limit is part of the pods, so it decides which of them are outdated.
+  void size_pods(Scene& scene, Resource& resource) {
+    const std::int64_t limit = choose_limit(scene);
+    if (limit == resource.description.container_bytes) return;
+    resource.description.container_bytes = scene.view.description.container_bytes = limit;
+    const std::vector<deploy::Member> members = find_members(resource, inventory_, scene.sets);
+    for (deploy::Seen& seen : scene.view.members)
+      seen.is_outdated = std::ranges::find(members, seen.name, &deploy::Member::name)->is_outdated;
+  }
+
+  Result<> observe(Scene& scene, Resource& resource) {
     std::vector<std::string> earlier = secrets_.record().passwords;
     std::string password = std::move(earlier.back());
     earlier.pop_back();
@@ -90,6 +101,7 @@ class Pass {
     scene.sets = find_sets(scene.resource, inventory_);
     scene.view = deploy::observe(tools_.wire, scene.description, secrets_.hashes(),
                                  find_members(scene.resource, inventory_, scene.sets));
+    size_pods(scene, resource);
     report_.observe(scene.view, tools_.env.unix_ms());
     if (auto& findings = report_.verdict->findings; awaits_restore(scene))
       findings.insert(findings.begin(), {operations::Level::bad, "not_restored", "",
@@ -112,11 +124,11 @@ class Pass {
     const int servers = count_members(inventory_, owner_.name_for("server"));
     const Result<> has_credentials = secrets_.begin(goal, servers);
     if (!has_credentials) add_error(has_credentials.error());
-    const Resource resource = secrets_.record().in_effect(goal, servers);
+    Resource resource = secrets_.record().in_effect(goal, servers);
     Scene scene{
         tools_, resource, resource.description, inventory_, {tools_.api, tools_.env.unix_ms()}, {},
         {},     report_};
-    TRY_DO(observe(scene));
+    TRY_DO(observe(scene, resource));
     if (const Result<> retained = retain_claims(scene); !retained) add_error(retained.error());
     if (is_paused_) return fail("The resource is paused.");
     const Result<NextStep> routing = keep_routing(scene), volumes = keep_volumes(scene);

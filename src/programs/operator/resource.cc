@@ -9,6 +9,11 @@
 
 namespace banyan::kubernetes {
 
+std::int64_t small_limit(std::int64_t memory) {
+  return (((memory + 9) / 10 * 13 >> 20) + 64) << 20;
+}
+std::int64_t large_limit(std::int64_t memory) { return ((memory >> 20) * 27 / 10 + 64) << 20; }
+
 Result<Resource> read_resource(const Owner& owner, const Object& spec, const Defaults& defaults) {
   TRY(deploy::Description read,
       deploy::read_description(deploy::tree_of(spec), deploy::Platform::kubernetes));
@@ -24,18 +29,12 @@ Result<Resource> read_resource(const Owner& owner, const Object& spec, const Def
     tls->key_file = fmt::format("{}/tls.key", kTlsFolder);
     tls->ca_file = fmt::format("{}/{}", kInternalFolder, kAuthorityKey);
   }
-  // By default, the limit is the one from which maxmemory-auto derives at least `memory`; see
-  // docs/operation/memory.md. Another image may have an earlier version, which needs room for two
-  // copies.
+  // A pass may raise the default when it has asked the servers (pod_size.h).
   if (const Object& given = resource.given_resources("servers"); !given.is_null())
     description.container_bytes =
         static_cast<std::int64_t>(std::min(bytes_in(at(given, "limits.memory")), 1e15));
   else if (description.memory != 0)
-    description.container_bytes =
-        (description.image == defaults.image
-             ? (node::MemoryBudget::needed_for(description.memory) >> 20) + 32
-             : (description.memory >> 20) * 27 / 10 + 64)
-        << 20;
+    description.container_bytes = small_limit(description.memory);
   return resource;
 }
 

@@ -53,6 +53,10 @@ struct Resource : Owner {
   std::string url(bool passes_logins_on) const;
 };
 
+// The limits of a pod from which maxmemory-auto derives at least `memory`; see pod_size.h.
+std::int64_t small_limit(std::int64_t memory);
+std::int64_t large_limit(std::int64_t memory);
+
 Result<Resource> read_resource(const Owner& owner, const Object& spec, const Defaults& defaults);
 
 }  // namespace banyan::kubernetes

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "programs/operator/pod_size.h"
 #include "programs/operator/pods.h"
 #include "programs/operator/record.h"
 
@@ -50,6 +51,43 @@ TEST(Spec, derives_the_volume_from_the_memory) {
   EXPECT_EQ(resource_with(R"({"memory":"1.3Gi"})").volume_size(), "6Gi");
   EXPECT_EQ(resource_with(R"({"resources":{"limits":{"memory":"27Gi"}}})").volume_size(), "83Gi");
   EXPECT_EQ(resource_with(R"({"memory":"8Gi","storage":{"size":"9Gi"}})").volume_size(), "9Gi");
+}
+
+// Other values would make an upgrade of the operator restart the servers whose image is pinned.
+TEST(PodSize, has_the_limits_of_earlier_versions) {
+  EXPECT_EQ(small_limit(256 << 20), 396 << 20);
+  EXPECT_EQ(large_limit(256 << 20), 755 << 20);
+  EXPECT_EQ(resource_with(R"({"memory":"256Mi","image":"other"})").description.container_bytes,
+            396 << 20);
+}
+
+using Budget = SizeEvidence::Budget;
+using Limit = SizeEvidence::Limit;
+
+TEST(PodSize, stays_while_nothing_else_changes) {
+  for (const Budget budget : {Budget::unknown, Budget::present})
+    for (const bool may_try : {false, true})
+      for (const Limit limit : {Limit::small, Limit::large})
+        EXPECT_EQ(
+            needs_large_limit(
+                {.budget = budget, .limit = limit, .is_same_image = true, .may_try = may_try}),
+            limit == Limit::large);
+}
+
+TEST(PodSize, follows_what_a_server_says) {
+  EXPECT_TRUE(needs_large_limit(
+      {.budget = Budget::absent, .limit = Limit::small, .is_same_image = true, .may_try = true}));
+  EXPECT_FALSE(needs_large_limit({.budget = Budget::present}));
+  EXPECT_FALSE(
+      needs_large_limit({.budget = Budget::present, .limit = Limit::large, .is_updating = true}));
+  EXPECT_TRUE(needs_large_limit({.limit = Limit::large, .is_updating = true, .may_try = true}));
+}
+
+TEST(PodSize, risks_no_keys_with_an_image_that_has_not_run) {
+  EXPECT_FALSE(needs_large_limit({.may_try = true}));
+  EXPECT_FALSE(needs_large_limit({.limit = Limit::small, .may_try = true}));
+  EXPECT_TRUE(needs_large_limit({.limit = Limit::small}));
+  EXPECT_TRUE(needs_large_limit({}));
 }
 
 TEST(Pods, take_the_keys_of_their_role_before_those_of_all) {
