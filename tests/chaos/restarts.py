@@ -1,4 +1,5 @@
 """Operations after which all servers of a group or a site start from their files."""
+import re
 import signal
 import time
 from functools import partial
@@ -53,6 +54,7 @@ def require_no_moved_keys(operator: Operator, primary: Member) -> None:
     slots = map(operator.deployment.slots.of, operator.workload.tags)
     has_keys = any(primary.call("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots
                    if not shards.owns(primary, slot))
+    has_keys |= bool(re.search(rb"cluster_hidden_keys:[1-9]", primary.call("CLUSTER", "INFO")))
     require(not has_keys and not list(primary.folder.glob("moved-keys-*")),
             f"{primary} keeps a copy of keys that have moved")
 

@@ -3,7 +3,7 @@ import subprocess
 import time
 
 from cluster.slot_migration_test import move
-from lib.cluster import join, make_cluster, my_id, slot_of, wait_agreed, wait_ok
+from lib.cluster import is_empty, join, make_cluster, my_id, slot_of, wait_agreed, wait_ok
 from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
@@ -74,7 +74,7 @@ def cut_power(*members: Node) -> None:
 
 
 def wait_released(source: Node) -> None:
-    wait_until(lambda: source.call("DBSIZE") == 0 and not list(source.folder.glob("moved-keys-*")),
+    wait_until(lambda: is_empty(source) and not list(source.folder.glob("moved-keys-*")),
                "the source gives its copy up", 30)
 
 

@@ -3,7 +3,8 @@
 import resource
 
 from cluster.cluster_test import Writer
-from lib.cluster import ClusterClient, make_cluster, my_id, slot_of, table, wait_ok
+from lib.cluster import (ClusterClient, hidden_keys, is_empty, make_cluster, my_id, slot_of, table,
+                         wait_ok)
 from lib.load import fill_filters
 from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
@@ -33,9 +34,10 @@ def move(source: Node, target: Node, first: int, last: int) -> None:
 
 
 def keys_in(node: Node, first: int, last: int) -> int:
+    """Hidden keys count too, whatever their slots are."""
     with node.client() as client:
         return sum(client.call("CLUSTER", "COUNTKEYSINSLOT", slot)
-                   for slot in range(first, last + 1))
+                   for slot in range(first, last + 1)) + hidden_keys(node)
 
 
 def test_a_primary_that_stays_without_slots_deletes_their_keys(nodes: Nodes):
@@ -44,7 +46,7 @@ def test_a_primary_that_stays_without_slots_deletes_their_keys(nodes: Nodes):
         wait_until(lambda: source.call("SET", "b", 1) and target.call("SET", "a", 1), "they serve")
         move(source, target, 0, 8191)
         wait_over(source)
-        wait_until(lambda: source.call("DBSIZE") == 0, "the source deletes the keys", 20)
+        wait_until(lambda: is_empty(source), "the source deletes the keys", 20)
         assert target.call("DBSIZE") == 2 and source.call("ROLE")[0] == b"master"
 
 
@@ -74,7 +76,7 @@ def test_slots_move_whole_under_load(nodes: Nodes):
     assert writer.lost() == []
     assert not any(line.startswith(("ASK", "TRYAGAIN")) for line in writer.client.redirections)
     wait_until(lambda: keys_in(target, 0, 4000) == 0, "nothing is left behind")
-    wait_until(lambda: replicas[1].call("DBSIZE") == target.call("DBSIZE"), "nor on the replica")
+    wait_until(lambda: keys_in(replicas[1], 0, 4000) == 0, "nor on the replica")
     wait_ok(primaries + replicas)
 
 
@@ -153,7 +155,7 @@ def test_all_databases_move(nodes: Nodes):
                 assert client.call("GET", "{x}") == b"in %d" % database
                 assert set(client.call("KEYS", "*")) == {b"{x}", other}
             assert client.call("GET", "{x}count") == b"%d" % count
-    wait_until(lambda: source.call("DBSIZE") == 0, "nothing is left behind")
+    wait_until(lambda: is_empty(source), "nothing is left behind")
 
 
 def test_commands_may_mix_the_slots_of_a_node(nodes: Nodes):
@@ -211,7 +213,7 @@ def test_a_move_can_be_cancelled_and_leaves_nothing(nodes: Nodes):
     wait_until(lambda: 0 < moves(source)[0]["seconds_left"] < 60, "it estimates the rest")
     assert source.call("CLUSTER", "CANCELSLOTMIGRATIONS") == "OK"
     wait_over(source, "cancelled")
-    wait_until(lambda: target.call("DBSIZE") == 0, "the target has forgotten it")
+    wait_until(lambda: is_empty(target), "the target has forgotten it")
     assert moves(target)[0]["state"] == "failed"
     assert source.call("DBSIZE") == keys
     source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
@@ -348,7 +350,7 @@ def test_a_slot_that_comes_back_key_by_key_is_no_leftover(nodes: Nodes):
     source.call("SET", name, "old")
     move(source, target, slot, slot)
     wait_over(source)
-    wait_until(lambda: source.call("DBSIZE") == 0, "it is deleted")
+    wait_until(lambda: is_empty(source), "it is deleted")
     assert source.call("CLUSTER", "SETSLOT", slot, "IMPORTING", my_id(target)) == "OK"
     assert target.call("CLUSTER", "SETSLOT", slot, "MIGRATING", my_id(source)) == "OK"
     assert target.call("MIGRATE", "127.0.0.1", source.port, name, 0, 5000) == "OK"
@@ -368,7 +370,7 @@ def test_half_a_copy_is_gone_after_a_restart(nodes: Nodes):
     source.pause()  # so that it does not send them again before they are seen to be gone
     target.kill()
     target.start()
-    wait_until(lambda: target.call("DBSIZE") == 0, "they are deleted")
+    wait_until(lambda: is_empty(target), "they are deleted")
     source.resume()
     source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
     wait_over(source)
@@ -406,10 +408,10 @@ def test_what_was_given_away_does_not_come_back_after_a_crash(nodes: Nodes):
     move(source, target, slot, slot)
     wait_over(source)
     target.call("SET", "x", "new")
-    wait_until(lambda: source.call("DBSIZE") == 0, "it is deleted")
+    wait_until(lambda: is_empty(source), "it is deleted")
     source.kill()
     source.start()
-    wait_until(lambda: source.call("DBSIZE") == 0, "it is deleted again")
+    wait_until(lambda: is_empty(source), "it is deleted again")
     wait_ok([source, target])
     move(target, source, slot, slot)
     wait_over(target)
@@ -427,7 +429,7 @@ def test_what_expired_in_a_slot_given_away_goes_from_replicas_too(nodes: Nodes):
     assert replica.call("DBSIZE") > len(names) - 10
     move(source, target, 0, 8191)
     wait_over(source)
-    wait_until(lambda: replica.call("DBSIZE") == 0, "they are deleted there, too")
+    wait_until(lambda: is_empty(replica), "they are deleted there, too")
 
 
 def test_strange_keys_are_visible_to_checks(nodes: Nodes):

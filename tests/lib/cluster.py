@@ -23,6 +23,15 @@ def cluster_info(node: Node) -> dict[str, str]:
     return dict(line.split(":", 1) for line in lines)
 
 
+def hidden_keys(node: Node) -> int:
+    return int(cluster_info(node)["cluster_hidden_keys"])
+
+
+def is_empty(node: Node) -> bool:
+    """Whether database 0 has no key, and no key is hidden."""
+    return node.call("DBSIZE") == 0 and hidden_keys(node) == 0
+
+
 def table(node: Node) -> dict[str, list[str]]:
     """CLUSTER NODES by id: the words behind it. Nodes that have not answered yet have no id."""
     lines = node.call("CLUSTER", "NODES").decode().splitlines()

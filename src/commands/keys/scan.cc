@@ -6,6 +6,7 @@
 #include "commands/call.h"
 #include "commands/keys/families.h"
 #include "commands/scan_options.h"
+#include "data/store/visible_keys.h"
 
 namespace banyan::keys {
 
@@ -24,7 +25,7 @@ Result<> keys(Call& call) {
   const ScanOptions options{.pattern = call.arg(1)};
   const auto array = call.reply.begin_array();
   std::size_t count = 0;
-  context.keyspace.for_each(call.db.number(), [&](const Entry& entry) {
+  store::VisibleKeys(context.keyspace, call.db.number()).for_each([&](const Entry& entry) {
     if (!options.matches(entry.key()) || !is_visible(entry, context)) return;
     call.reply.bulk(entry.key());
     ++count;
@@ -38,14 +39,15 @@ Result<> keys(Call& call) {
 Result<> randomkey(Call& call) {
   constexpr int kPicks = 100;
   Context& context = call.db.context();
+  const store::VisibleKeys visible(context.keyspace, call.db.number());
   const Entry* found = nullptr;
   for (int i = 0; i < kPicks && found == nullptr; ++i) {
-    const Entry* entry = context.keyspace.random_entry(call.db.number(), call.rng());
+    const Entry* entry = visible.random_entry(call.rng());
     if (entry == nullptr) break;
     if (is_visible(*entry, context)) found = entry;
   }
   if (found == nullptr)
-    context.keyspace.for_each(call.db.number(), [&](const Entry& entry) {
+    visible.for_each([&](const Entry& entry) {
       if (found == nullptr && is_visible(entry, context)) found = &entry;
     });
   found == nullptr ? call.reply.null() : call.reply.bulk(found->key());

@@ -105,6 +105,15 @@ std::shared_ptr<Walk> Keyspace::begin_walk(SnapshotSink& sink, const TableChoice
   return guard_.begin(std::move(parts), sink);
 }
 
+std::uint32_t Keyspace::next_visible(unsigned database, std::uint32_t from) const {
+  while (true) {
+    const std::uint32_t used = databases_[database]->next_used(from);
+    const auto range = std::ranges::lower_bound(hidden_, used, {}, &TableRange::last);
+    if (range == hidden_.end() || range->first > used) return used;
+    from = range->last + 1;
+  }
+}
+
 std::uint64_t Keyspace::scan(unsigned database, std::uint64_t cursor, std::uint64_t count,
                              const Table::Visit& visit) {
   // The cursor's low bits are the table, the rest is the table's own cursor.
@@ -119,7 +128,7 @@ std::uint64_t Keyspace::scan(unsigned database, std::uint64_t cursor, std::uint6
     visit(entry);
   };
   for (std::uint64_t buckets = 0; seen < count && buckets / 10 < count; ++buckets) {
-    const std::uint32_t used = tables.next_used(number);
+    const std::uint32_t used = next_visible(database, number);
     if (used == table_count_) return 0;
     if (used != number) position = 0;
     number = used;
@@ -129,7 +138,7 @@ std::uint64_t Keyspace::scan(unsigned database, std::uint64_t cursor, std::uint6
     unlock(lock_set);
     if (position == 0) ++number;
   }
-  if (position == 0) number = tables.next_used(number);
+  if (position == 0) number = next_visible(database, number);
   if (number == table_count_) return 0;
   return position << table_bits | number;
 }
@@ -140,12 +149,6 @@ void Keyspace::for_each(unsigned database, const Table::Visit& visit) {
     const Table& table = tables.table(t);
     for (std::uint32_t n = 0; n < table.bucket_count(); ++n) table.visit_bucket(n, false, visit);
   }
-}
-
-const Entry* Keyspace::random_entry(unsigned database, Rng& rng) {
-  TableSet& tables = *databases_[database];
-  const std::uint32_t table = tables.random_table(rng);
-  return table == tables.table_count() ? nullptr : tables.table(table).random_entry(rng);
 }
 
 }  // namespace banyan::store

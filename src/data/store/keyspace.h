@@ -3,9 +3,11 @@
 // Vocabulary   A key's *table* is its slot in a cluster or an active site, else a share of its
 //              hash. A *partition* is the tables under one lock: table t belongs to partition
 //              t % partition_count(). More workers get more partitions, so that they seldom meet.
+//              The keys of a *hidden* table are in the files and the snapshots like any others, but
+//              are not listed or counted for clients (visible_keys.h).
 // Threads      A table's contents: under the lock of its partition, or, to read them only, shared
-//              (SharedReads); inside the gate. The set of databases (flush, swap), snapshots: under
-//              the exclusive gate.
+//              (SharedReads); inside the gate. The set of databases (flush, swap), snapshots, the
+//              hidden tables: under the exclusive gate.
 // Failure      None that can be reported; allocation failure terminates.
 #pragma once
 
@@ -29,6 +31,11 @@ struct Key {
   Bytes text;
   std::uint64_t hash = 0;
   std::uint32_t table = 0;
+};
+
+struct TableRange {
+  std::uint32_t first = 0, last = 0;
+  bool operator==(const TableRange&) const = default;
 };
 
 struct KeyspaceOptions {
@@ -163,17 +170,22 @@ class Keyspace {
   // A cut through all databases. The sink must live until the walk is finished or abandoned.
   std::shared_ptr<Walk> begin_walk(SnapshotSink& sink, const TableChoice& only = nullptr);
 
-  // Visits about `count` keys from `cursor` on; returns the next cursor, 0 at the end. Locks one
-  // partition at a time.
+  // In all databases. The ranges are in ascending order, and do not overlap.
+  void hide(std::vector<TableRange> tables) { hidden_ = std::move(tables); }
+
+  // Visits about `count` keys from `cursor` on, except those of hidden tables; returns the next
+  // cursor, 0 at the end. Locks one partition at a time.
   std::uint64_t scan(unsigned database, std::uint64_t cursor, std::uint64_t count,
                      const Table::Visit& visit);
   // Of a whole database: the caller holds all partitions, or reads them shared.
   // Visits every key once.
   void for_each(unsigned database, const Table::Visit& visit);
-  // Any entry, each about as likely; null when there is none.
-  const Entry* random_entry(unsigned database, Rng& rng);
 
  private:
+  friend class VisibleKeys;
+
+  // The first table from `from` on that has keys and is not hidden; table_count() if there is none.
+  std::uint32_t next_visible(unsigned database, std::uint32_t from) const;
   void take(const LockSet& set) {
     set.for_each([&](unsigned partition) { locks_[partition].lock(); });
   }
@@ -202,6 +214,7 @@ class Keyspace {
   std::unique_ptr<PartitionLock[]> locks_;
   SharedReads reads_;
   std::vector<std::shared_ptr<TableSet>> databases_;
+  std::vector<TableRange> hidden_;
 };
 
 }  // namespace banyan::store

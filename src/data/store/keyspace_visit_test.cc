@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-#include "data/store/keyspace.h"
+#include "data/store/visible_keys.h"
 
 namespace banyan::store {
 namespace {
@@ -31,7 +31,7 @@ TEST(KeyspaceVisitTest, an_empty_database_has_nothing_to_visit) {
   Rng rng(1);
   const auto fail_if_called = [](const Entry&) { FAIL(); };
   keyspace.for_each(0, fail_if_called);
-  EXPECT_EQ(keyspace.random_entry(0, rng), nullptr);
+  EXPECT_EQ(VisibleKeys(keyspace, 0).random_entry(rng), nullptr);
 }
 
 TEST(KeyspaceVisitTest, every_key_is_visited_once_and_picked_now_and_then) {
@@ -47,7 +47,7 @@ TEST(KeyspaceVisitTest, every_key_is_visited_once_and_picked_now_and_then) {
 
   Rng rng(1);
   std::set<std::string> picked;
-  for (int i = 0; i < 10000; ++i) picked.emplace(keyspace.random_entry(0, rng)->key());
+  for (int i = 0; i < 10000; ++i) picked.emplace(VisibleKeys(keyspace, 0).random_entry(rng)->key());
   EXPECT_EQ(picked, all);
 }
 
@@ -77,10 +77,42 @@ TEST(KeyspaceVisitTest, a_shared_read_of_all_partitions_sees_one_moment) {
     EXPECT_EQ(seen.size(), keyspace.database(0).size());
     for (std::size_t i = 0; i < coming; ++i)  // they come, and go, in order
       EXPECT_TRUE(seen.contains("goes" + std::to_string(i)));
-    EXPECT_NE(keyspace.random_entry(0, rng), nullptr);
+    EXPECT_NE(VisibleKeys(keyspace, 0).random_entry(rng), nullptr);
     keyspace.end_shared(1);
   } while (!done);
   writer.join();
+}
+
+// The slots of {b}, {c} and {a} are 3300, 7365 and 15495.
+TEST(KeyspaceVisitTest, hidden_tables_are_neither_listed_nor_counted) {
+  Keyspace keyspace({.slots = true, .secret = {1, 2}});
+  for (int i = 0; i < 300; ++i) insert(keyspace, "{b}" + std::to_string(i));
+  for (const char* text : {"{c}1", "{c}2", "{a}1"}) insert(keyspace, text);
+  const auto expect_visible = [&](std::vector<TableRange> hidden, std::set<std::string> wanted) {
+    keyspace.hide(std::move(hidden));
+    const VisibleKeys visible(keyspace, 0);
+    std::set<std::string> listed, scanned, picked;
+    visible.for_each([&](const Entry& entry) { listed.emplace(entry.key()); });
+    EXPECT_EQ(keyspace.scan(0, 0, 10, [&](const Entry& entry) { scanned.emplace(entry.key()); }),
+              0);
+    Rng rng(1);
+    for (int i = 0; i < 200; ++i)
+      if (const Entry* const entry = visible.random_entry(rng)) picked.emplace(entry->key());
+    EXPECT_EQ(listed, wanted);
+    EXPECT_EQ(scanned, wanted);
+    EXPECT_EQ(picked, wanted);
+    EXPECT_EQ(visible.size(), wanted.size());
+    EXPECT_EQ(visible.table(3300), nullptr);
+  };
+  expect_visible({{3300, 3300}}, {"{c}1", "{c}2", "{a}1"});
+  expect_visible({{0, 7364}, {7366, 16383}}, {"{c}1", "{c}2"});
+  expect_visible({{1, 2}, {3300, 7365}, {15496, 15496}}, {"{a}1"});
+  expect_visible({{0, 16383}}, {});
+  std::size_t stored = 0;
+  keyspace.for_each(0, [&](const Entry&) { ++stored; });
+  EXPECT_EQ(stored, 303);
+  keyspace.hide({});
+  EXPECT_EQ(VisibleKeys(keyspace, 0).size(), 303);
 }
 
 }  // namespace

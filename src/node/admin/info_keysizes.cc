@@ -46,7 +46,8 @@ std::string keysizes_info(Node& node) {
   store::Keyspace& keyspace = node.keyspace();
   std::string text;
   for (unsigned number = 0; number < keyspace.database_count(); ++number) {
-    const std::uint64_t keys = keyspace.database(number).size();
+    const store::VisibleKeys visible(keyspace, number);
+    const std::uint64_t keys = visible.size();
     std::array<std::map<std::uint64_t, std::uint64_t>, kSizeNames.size()>
         counts;  // by a power of two
     const auto count = [&](const store::Entry& entry) {
@@ -54,10 +55,10 @@ std::string keysizes_info(Node& node) {
         ++counts[std::to_underlying(entry.type())][std::bit_floor(size_of_value(entry))];
     };
     if (keys == 0) continue;
-    if (keys <= kSizesSampled) keyspace.for_each(number, count);
+    if (keys <= kSizesSampled) visible.for_each(count);
     Rng rng(keys);
     for (std::uint64_t i = 0; keys > kSizesSampled && i < kSizesSampled; ++i)
-      if (const store::Entry* const entry = keyspace.random_entry(number, rng)) count(*entry);
+      if (const store::Entry* const entry = visible.random_entry(rng)) count(*entry);
     for (std::size_t type = 0; type < counts.size(); ++type) {
       std::string line;
       for (const auto& [size, found] : counts[type])

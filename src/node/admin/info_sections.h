@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "data/store/visible_keys.h"
 #include "dispatch/stats.h"
 #include "node/info.h"
 
@@ -56,7 +57,7 @@ using Distribution = std::vector<std::pair<std::int64_t, std::uint64_t>>;
 Distribution distribution_of(const CommandTotals& totals, const Metrics& metrics);
 
 // The mean remaining time of a sample of a database's keys with an expiry.
-std::int64_t mean_ttl_ms(const store::TableSet& database, UnixMs now);
+std::int64_t mean_ttl_ms(const store::VisibleKeys& keys, UnixMs now);
 
 // info_keysizes.cc
 std::string keysizes_info(Node& node);

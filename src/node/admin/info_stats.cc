@@ -83,12 +83,13 @@ Distribution distribution_of(const CommandTotals& totals, const Metrics& metrics
   return distribution;
 }
 
-std::int64_t mean_ttl_ms(const store::TableSet& database, UnixMs now) {
+std::int64_t mean_ttl_ms(const store::VisibleKeys& keys, UnixMs now) {
   constexpr std::int64_t kSamples = 200;
   std::int64_t count = 0, sum = 0;
-  for (std::uint32_t t = database.next_due(0, store::kNever);
-       t < database.table_count() && count < kSamples; t = database.next_due(t + 1, store::kNever))
-    database.table(t).sample_expiring(kSamples, [&](const store::Entry& entry) {
+  std::uint32_t next = 0;
+  for (const store::Table* table = keys.next_expiring(next); table != nullptr && count < kSamples;
+       table = keys.next_expiring(next))
+    table->sample_expiring(kSamples, [&](const store::Entry& entry) {
       ++count;
       sum += std::max<std::int64_t>(0, entry.expiry() - now) / kSamples;
     });
@@ -255,7 +256,7 @@ std::string latency_stats_info(Node& node) {
 std::string keyspace_info(Node& node) {
   std::string text;
   for (unsigned number = 0; number < node.keyspace().database_count(); ++number) {
-    const store::TableSet& database = node.keyspace().database(number);
+    const store::VisibleKeys database(node.keyspace(), number);
     if (database.size() == 0) continue;
     text += fmt::format("db{}:keys={},expires={},avg_ttl={},subexpiry={}\r\n", number,
                         database.size(), database.expiring_count(),

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "data/store/visible_keys.h"
 #include "node/admin/info_sections.h"
 #include "node/clients/metrics.h"
 #include "node/clients/worker.h"
@@ -86,8 +87,9 @@ MemoryFigures memory_figures(Node& node) {
   for (unsigned number = 0; number < node.keyspace().database_count(); ++number) {
     const store::TableSet& database = node.keyspace().database(number);
     if (database.size() == 0) continue;
-    figures.keys += database.size();
-    figures.databases.push_back({number, database.size(), database.overhead_bytes()});
+    const std::uint64_t keys = store::VisibleKeys(node.keyspace(), number).size();
+    figures.keys += keys;
+    figures.databases.push_back({number, keys, database.overhead_bytes()});
   }
   return figures;
 }

@@ -237,7 +237,7 @@ void add_databases(Exposition& page, Node& node) {
     page.begin(name, Type::gauge, help);
     for (unsigned number = 0; number < node.keyspace().database_count(); ++number)
       page.add({{"db", fmt::format("db{}", number)}},
-               static_cast<double>(figure(node.keyspace().database(number))));
+               static_cast<double>(figure(store::VisibleKeys(node.keyspace(), number))));
   };
   add("redis_db_keys", "The number of keys in a database.",
       [](const auto& db) { return db.size(); });

@@ -1,5 +1,6 @@
 // DBSIZE, and MODULE, without any modules.
 #include "commands/help.h"
+#include "data/store/visible_keys.h"
 #include "node/clients/access.h"
 #include "node/families.h"
 
@@ -10,7 +11,7 @@ using namespace commands;
 namespace {
 
 Result<> dbsize(Call& call) {
-  const store::TableSet& database = node_of(call).keyspace().database(call.db.number());
+  const store::VisibleKeys database(node_of(call).keyspace(), call.db.number());
   call.reply.integer(static_cast<std::int64_t>(database.size()));
   return {};
 }

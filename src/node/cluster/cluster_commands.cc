@@ -175,7 +175,7 @@ constexpr CommandSpec kSubcommands[] = {
           in_cluster<cluster_get_slot_migrations>),
     entry("cluster|help", "5.0.0", exactly(2), Flag::loading | Flag::stale,
           {"Describes the subcommands."}, in_cluster<help>),
-    entry("cluster|info", "3.0.0", exactly(2), kLook,
+    entry("cluster|info", "3.0.0", exactly(2), kLook | Flag::exclusive,
           {"Returns the state of the cluster, as this node sees it.", kByNodes},
           in_cluster<cluster_info>),
     entry("cluster|keyslot", "3.0.0", exactly(3), Flag::stale,

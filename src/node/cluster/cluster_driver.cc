@@ -35,15 +35,8 @@ bool has_default_timeout(Node& node) {
 }
 
 replication::Order order_of(Move move) {
-  switch (move) {
-    case Move::none:
-      return replication::Order::none;
-    case Move::failover:
-      return replication::Order::failover;
-    case Move::transfer:
-      return replication::Order::person;
-  }
-  return replication::Order::none;
+  if (move == Move::none) return replication::Order::none;
+  return move == Move::failover ? replication::Order::failover : replication::Order::person;
 }
 
 }  // namespace
@@ -179,6 +172,7 @@ void ClusterDriver::begin(const Configuration& configuration) {
       std::make_unique<Cluster>(configuration, cluster_settings(), random_seed(node_.env()), now());
   data_status_.follow({});
   saved_slots_.reset();
+  hidden_keys_.forget();
   routes_.forget();
 }
 
@@ -283,6 +277,7 @@ void ClusterDriver::run_core(const CoreCall& act) {
   Actions actions;
   act(*core_, now(), actions);
   site_view_.refresh();
+  hidden_keys_.refresh();
   routes_.refresh();
   for (const Action& action : actions) carry_out(action);
   nodes_conf_.answer_waiting();
@@ -307,18 +302,21 @@ void ClusterDriver::tick() {
   shard_voters_.tick();
   leftover_keys_.tick();
   moved_keys_.tick();
+  retirement_.tick();
   shutdown_failover_.tick();
   const bool is_silent = must_fall_silent(*this);
   links_.hold_back(is_silent);
   node_.replication().quorum().links().set_silent(is_silent);
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
+  hidden_keys_.tick();
 }
 
 void ClusterDriver::report_data() {
   DataSeen seen = data_status_.look();
   seen.saved = saved_slots_.slots();
   seen.departed = moved_keys_.slots();
-  seen.departed.add_all(leftover_keys_.departed());
+  seen.departed.add_all(leftover_keys_.departures().slots());
+  seen.departed.add_all(retirement_.departed());
   tell(seen);
 }
 
@@ -398,6 +396,8 @@ void ClusterDriver::follow(const Follow& action) {
                                      action.address.client_port(node_.settings().tls.replication)};
   const bool is_same = node_.replication().upstream().link().primary() == address;
   if (is_same && node_.replication().is_link_up()) return on_in_step();
+  if (action.move == Move::transfer && !node_.replication().is_replica()) retirement_.begin();
+  hidden_keys_.refresh_all();
   if (!is_same || action.move != Move::none)
     node_.replication().follow(address, "", order_of(action.move));
 }
@@ -412,6 +412,7 @@ void ClusterDriver::on_in_step() {
 void ClusterDriver::lead() {
   data_status_.follow({});
   node_.replication().follow(std::nullopt, "");
+  retirement_.forget_slots();
   leftover_keys_.go_on();
 }
 
@@ -439,6 +440,7 @@ void ClusterDriver::delete_keys(const SlotSet& slots) {
   if (node_.settings().cluster.slot_stats) node_.main_worker().alone(forget_costs);
   node_.active_site().forget_slots(site_slots(slots));
   leftover_keys_.add(slots);
+  hidden_keys_.refresh_all();
 }
 
 // A replica's data belonged to its primary. Its own replicas need a full resync.
@@ -457,6 +459,10 @@ void ClusterDriver::delete_all_keys() {
 
 void ClusterDriver::on_replaced_data() {
   slot_migrations_.target().spoil();
+  if (!retirement_.slots().empty()) {
+    retirement_.forget_slots();
+    hidden_keys_.refresh_alone();
+  }
   if (is_primary() || node_.policy().loading) return;
   leftover_keys_.forget();
   saved_slots_.reset();
@@ -464,6 +470,7 @@ void ClusterDriver::on_replaced_data() {
 
 void ClusterDriver::on_migrations() {
   site_view_.refresh();
+  hidden_keys_.refresh_all();
   routes_.refresh_all();
   nodes_conf_.save([](const Result<>&) {});
 }

@@ -14,6 +14,7 @@
 #include "node/cluster/bus_links.h"
 #include "node/cluster/data_status.h"
 #include "node/cluster/errands.h"
+#include "node/cluster/hidden_keys.h"
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/loading_replicas.h"
 #include "node/cluster/moved_keys.h"
@@ -61,6 +62,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
   Errands& errands() { return errands_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
+  HiddenKeys& hidden_keys() { return hidden_keys_; }
   ShardVoters& shard_voters() { return shard_voters_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
 
@@ -114,6 +116,8 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   SiteView site_view_{*this, slot_migrations_.target()};
   SlotKeys slot_keys_;
   LeftoverKeys leftover_keys_;
+  Retirement retirement_{*this, leftover_keys_, slot_migrations_};
+  HiddenKeys hidden_keys_{*this, slot_keys_, leftover_keys_, retirement_};
   SavedSlots saved_slots_{*this};
   MovedKeys moved_keys_{*this};
   SlotSizes slot_sizes_;

@@ -43,7 +43,10 @@ class LeftoverKeys {
   void forget_wanted();  // before each time that nodes.conf is written
 
   bool has(cluster::Slot slot) const { return slots_.has(slot); }
-  const cluster::SlotSet& departed() const { return departures_.slots(); }
+  const cluster::SlotSet& slots() const { return slots_; }
+  // Those whose keys are known to have reached their new owner, or a file.
+  cluster::SlotSet sent() const { return slots_.without(rescue_.slots()); }
+  const cluster::Departures& departures() const { return departures_; }
   cluster::SlotSet all() const;     // the emptied, too
   cluster::SlotSet wanted() const;  // ours, unassigned, or about to be ours
 

@@ -138,7 +138,8 @@ Result<> cluster_delete_slot_ranges(Call& call, ClusterDriver& driver) {
 }
 
 Result<> cluster_flush_slots(Call& call, ClusterDriver& driver) {
-  if (driver.slot_keys().has_any()) return fail("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+  if (driver.slot_keys().shows_any())
+    return fail("DB must be empty to perform CLUSTER FLUSHSLOTS.");
   return remove(call, driver, driver.state().self().slots);
 }
 
@@ -184,7 +185,7 @@ Result<> cluster_replicate(Call& call, ClusterDriver& driver) {
   TRY(const cluster::Node* node, node_arg(call, 2, driver));
   const cluster::NodeId id = node->id;
   TRY_DO(driver.shard_voters().check_primary(*node));
-  const bool has_keys = driver.slot_keys().has_any();
+  const bool has_keys = driver.slot_keys().shows_any();
   return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.replicate(id, has_keys, now, out);
   }));
@@ -231,14 +232,27 @@ Result<> cluster_save_configuration(Call& call, ClusterDriver& driver) {
   return {};
 }
 
+static Result<> reset_if_empty(ClusterDriver& driver, bool is_hard) {
+  if (driver.state().self().is_primary() && driver.slot_keys().has_any())
+    return fail("CLUSTER RESET can't be called with master nodes containing keys");
+  driver.reset(is_hard);
+  return {};
+}
+
 Result<> cluster_reset(Call& call, ClusterDriver& driver) {
   const bool is_hard = call.size() == 3 && call.is(2, "hard");
   if (call.size() > 3 || (call.size() == 3 && !is_hard && !call.is(2, "soft")))
     return fail(Errc::syntax);
-  if (driver.state().self().is_primary() && driver.slot_keys().has_any())
-    return fail("CLUSTER RESET can't be called with master nodes containing keys");
-  driver.reset(is_hard);
-  call.reply.ok();
+  if (!driver.hidden_keys().are_all_that_is_left())
+    return reply_ok(call, reset_if_empty(driver, is_hard));
+  // The node looks empty, but may have the only saved copy of the keys that it has moved away.
+  TRY(const DeferredReply client, defer_reply(call));
+  driver.hidden_keys().when_that_ends([&driver, client, is_hard] {
+    if (!is_there(client)) return;
+    answer(client, [done = reset_if_empty(driver, is_hard)](resp::ReplyWriter& reply) {
+      done ? reply.ok() : reply.error(done.error());
+    });
+  });
   return {};
 }
 

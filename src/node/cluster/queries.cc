@@ -121,12 +121,13 @@ std::string cluster_lines(ClusterDriver& driver) {
       "cluster_size:{}\r\n"
       "cluster_current_epoch:{}\r\n"
       "cluster_my_epoch:{}\r\n"
+      "cluster_hidden_keys:{}\r\n"
       "{}"
       "total_cluster_links_buffer_limit_exceeded:{}\r\n",
       state.is_ok && !state.is_cut_off ? "ok" : "fail", slots.assigned, slots.ok, slots.silent,
       slots.failed, state.nodes.size(), state.voters(), number(state.current_epoch),
-      leader ? number(leader->config_epoch) : 0, describe_messages(driver.links().counts()),
-      driver.links().counts().over_limit);
+      leader ? number(leader->config_epoch) : 0, driver.slot_keys().hidden_count(),
+      describe_messages(driver.links().counts()), driver.links().counts().over_limit);
 }
 
 Result<> cluster_info(Call& call, ClusterDriver& driver) {
@@ -148,12 +149,16 @@ Result<> cluster_count_failure_reports(Call& call, ClusterDriver& driver) {
   return {};
 }
 
+static const store::Table* visible_table(Call& call, std::int64_t slot) {
+  return store::VisibleKeys(call.db.context().keyspace, call.db.number())
+      .table(static_cast<cluster::Slot>(slot));
+}
+
 Result<> cluster_count_keys_in_slot(Call& call, ClusterDriver& /*driver*/) {
   TRY(const std::int64_t slot, call.int_arg(2));
   if (!is_slot(slot)) return fail("Invalid slot");
-  const store::Table& table =
-      call.db.context().keyspace.database(call.db.number()).table(static_cast<cluster::Slot>(slot));
-  call.reply.integer(static_cast<std::int64_t>(table.size()));
+  const store::Table* const table = visible_table(call, slot);
+  call.reply.integer(table == nullptr ? 0 : static_cast<std::int64_t>(table->size()));
   return {};
 }
 
@@ -177,12 +182,12 @@ Result<> cluster_get_keys_in_slot(Call& call, ClusterDriver& driver) {
   TRY(const std::int64_t count, call.int_arg(3));
   if (!is_slot(slot) || count < 0) return fail("Invalid slot or number of keys");
   TRY_DO(check_knows_databases(call, driver, static_cast<cluster::Slot>(slot)));
-  const store::Table& table =
-      call.db.context().keyspace.database(call.db.number()).table(static_cast<cluster::Slot>(slot));
-  const auto wanted = std::min(table.size(), static_cast<std::uint64_t>(count));
+  const store::Table* const table = visible_table(call, slot);
+  const std::uint64_t wanted =
+      table == nullptr ? 0 : std::min(table->size(), static_cast<std::uint64_t>(count));
   std::vector<Bytes> keys;
-  for (std::uint32_t bucket = 0; bucket < table.bucket_count() && keys.size() < wanted; ++bucket)
-    table.visit_bucket(bucket, false, [&](store::Entry& entry) {
+  for (std::uint32_t bucket = 0; keys.size() < wanted && bucket < table->bucket_count(); ++bucket)
+    table->visit_bucket(bucket, false, [&](store::Entry& entry) {
       if (keys.size() < wanted) keys.push_back(entry.key());
     });
   call.reply.array(keys.size());

@@ -114,7 +114,7 @@ Result<ScanOptions> parse_cluster_scan(Call& call, std::optional<std::uint32_t>&
 std::vector<std::string> scan_slots(Call& call, const ScanOptions& options, std::uint32_t last,
                                     SlotCursor& cursor) {
   const dispatch::Routes& routes = node_of(call).shared().routes;
-  const store::TableSet& tables = call.db.context().keyspace.database(call.db.number());
+  const store::VisibleKeys visible(call.db.context().keyspace, call.db.number());
   std::vector<std::string> found;
   std::uint64_t seen = 0;
   const auto visit = [&](const store::Entry& entry) {
@@ -124,8 +124,8 @@ std::vector<std::string> scan_slots(Call& call, const ScanOptions& options, std:
       found.emplace_back(entry.key());
   };
   do {
-    const store::Table& table = tables.table(cursor.slot);
-    cursor.place = table.size() == 0 ? 0 : table.scan(cursor.place, visit);
+    const store::Table* const table = visible.table(cursor.slot);
+    cursor.place = table == nullptr ? 0 : table->scan(cursor.place, visit);
     if (cursor.place == 0) ++cursor.slot;
   } while (seen < options.count && cursor.slot <= last && routes.is_ours(cursor.slot));
   return found;

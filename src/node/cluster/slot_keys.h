@@ -1,9 +1,9 @@
-// SlotKeys: how many keys this node has in each slot.
+// SlotKeys: how many keys this node has in each slot, with the hidden ones.
 //
 // Threads   Inside the gate.
 #pragma once
 
-#include "data/store/keyspace.h"
+#include "data/store/visible_keys.h"
 #include "protocols/cluster/types.h"
 
 namespace banyan::node {
@@ -27,6 +27,17 @@ class SlotKeys {
     for (unsigned i = 0; i < keyspace_.database_count(); ++i)
       if (keyspace_.database(i).size() > 0) return true;
     return false;
+  }
+  bool shows_any() const {
+    for (unsigned i = 0; i < keyspace_.database_count(); ++i)
+      if (store::VisibleKeys(keyspace_, i).size() > 0) return true;
+    return false;
+  }
+  std::uint64_t hidden_count() const {
+    std::uint64_t count = 0;
+    for (unsigned i = 0; i < keyspace_.database_count(); ++i)
+      count += keyspace_.database(i).size() - store::VisibleKeys(keyspace_, i).size();
+    return count;
   }
 
  private:

@@ -114,6 +114,15 @@ void DroppedWrites::on_transfer() {
   if (last && !is_saving_) part_ = {*last, std::nullopt};
 }
 
+bool DroppedWrites::on_moving() { return !std::exchange(is_saving_, true); }
+
+void DroppedWrites::on_moved(bool are_safe) {
+  is_saving_ = false;
+  if (are_safe) on_transfer();
+  const auto offer = std::exchange(later_offer_, {});
+  if (!offer.empty() && node_.policy().is_replica) on_offer(offer);
+}
+
 std::optional<log::Offset> DroppedWrites::common(
     std::span<const replication::Position> theirs) const {
   const log::History& own = node_.log_history().now();

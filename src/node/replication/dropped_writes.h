@@ -41,6 +41,11 @@ class DroppedWrites {
   // An administrator points this replica to another primary while it is in step, so its present
   // primary has all its writes.
   void on_transfer();
+  // This former primary has moved its data to other nodes, but does not know yet whether they will
+  // keep them. Until on_moved(), no snapshot replaces the data. False if a file is being written.
+  bool on_moving();
+  // `are_safe`: the other nodes have saved the data, so nothing is dropped with them.
+  void on_moved(bool are_safe);
   void on_settled() { error_.clear(); }  // this node is now a primary, or is in step
   // A snapshot will replace our data. `theirs` has the ends of the primary's histories, newest
   // first.

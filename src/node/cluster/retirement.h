@@ -1,0 +1,41 @@
+// Retirement: a primary that has moved all its slots away becomes a replica of another shard, whose
+// snapshot replaces its data. These are no dropped writes, but they may be the only saved copy.
+//
+// Invariants   The snapshot waits until the new owners have saved all keys (departures.h). If that
+//              is in doubt, or if the node has any key that it has not sent, the data are saved as
+//              dropped writes like those of any other former primary.
+// Threads      The main worker's; forget_slots() also alone on the node.
+#pragma once
+
+#include "node/cluster/leftover_keys.h"
+#include "node/cluster/slot_migration/slot_migrations.h"
+
+namespace banyan::node {
+
+class Retirement {
+ public:
+  Retirement(Membership& member, const LeftoverKeys& leftovers, const SlotMigrations& migrations)
+      : member_(member), leftovers_(leftovers), migrations_(migrations) {}
+
+  // This primary is about to follow the primary of another shard.
+  void begin();
+  void tick();
+  void forget_slots() { slots_ = {}; }  // the data are replaced, or this is a primary again
+
+  const cluster::SlotSet& slots() const { return slots_; }  // those of its old keys
+  const cluster::SlotSet& departed() const { return departures_.slots(); }
+
+ private:
+  cluster::SlotSet handed_over() const;
+  void end(bool is_safe);
+
+  Membership& member_;
+  const LeftoverKeys& leftovers_;
+  const SlotMigrations& migrations_;
+  cluster::SlotSet slots_;
+  cluster::Departures departures_;
+  bool is_waiting_ = false;
+  Instant reports_wait_at_{};
+};
+
+}  // namespace banyan::node
