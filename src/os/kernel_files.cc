@@ -101,9 +101,20 @@ Result<std::unique_ptr<File>> open_file(std::string_view operation, const std::s
   return std::make_unique<KernelFile>(std::move(descriptor), path);
 }
 
+// On an SMB share, a lock forbids access to the bytes that it covers, and flock() covers them all.
+// So the mark of a file in use is a lock on one byte far behind its end.
+bool take_mark(int fd) {
+  struct flock range {};
+  range.l_type = F_WRLCK;
+  range.l_whence = SEEK_SET;
+  range.l_start = off_t{1} << 62;
+  range.l_len = 1;
+  return ::fcntl(fd, F_OFD_SETLK, &range) == 0;
+}
+
 bool lock_as_used(int fd) {
   struct stat status;
-  return ::flock(fd, LOCK_SH | LOCK_NB) == 0 && ::fstat(fd, &status) == 0 && status.st_nlink > 0;
+  return take_mark(fd) && ::fstat(fd, &status) == 0 && status.st_nlink > 0;
 }
 
 void copy_access_list(const std::string& from, const std::string& to) {
@@ -169,8 +180,9 @@ Result<std::unique_ptr<File>> create_public(const std::string& path) {
 
 bool remove_if_abandoned(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  // Earlier versions mark their files with flock().
   return file.is_open() && ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 &&
-         ::unlink(path.c_str()) == 0;
+         ::flock(file.get(), LOCK_UN) == 0 && take_mark(file.get()) && ::unlink(path.c_str()) == 0;
 }
 
 Result<std::unique_ptr<File>> KernelFiles::open_append(const std::string& path) {

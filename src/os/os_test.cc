@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include "base/text_file.h"
 #include "os/background.h"
 #include "os/counted_thread.h"
+#include "os/descriptor.h"
 #include "os/kernel_files.h"
 #include "os/log_writer.h"
 #include "os/process.h"
@@ -164,6 +166,23 @@ TEST_F(FilesTest, a_created_file_counts_as_abandoned_when_no_process_writes_it) 
   file->reset();
   EXPECT_TRUE(remove_if_abandoned(at("temp")));
   EXPECT_FALSE(files.exists(at("temp")));
+}
+
+// An SMB share refuses to read or write bytes that are locked.
+TEST_F(FilesTest, no_lock_covers_the_content_of_a_created_file) {
+  const auto file = files.create(at("temp"));
+  const Descriptor other(::open(at("temp").c_str(), O_RDWR | O_CLOEXEC));
+  struct flock content {};
+  content.l_type = F_WRLCK;
+  content.l_len = off_t{1} << 50;
+  EXPECT_EQ(::fcntl(other.get(), F_OFD_SETLK, &content), 0);
+  EXPECT_EQ(::flock(other.get(), LOCK_EX | LOCK_NB), 0);
+}
+
+TEST_F(FilesTest, a_file_that_an_earlier_version_writes_is_not_abandoned) {
+  const Descriptor file(::open(at("temp").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  ASSERT_EQ(::flock(file.get(), LOCK_SH), 0);
+  EXPECT_FALSE(remove_if_abandoned(at("temp")));
 }
 
 TEST_F(FilesTest, a_lock_is_held_by_one) {
