@@ -2,7 +2,7 @@
 // v2), taskset or a service unit allow it less.
 //
 // Threads   Any.
-// Failure   What cannot be read sets no limit.
+// Failure   What cannot be read at the start sets no limit. Later, it leaves the limit as it was.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,14 @@ namespace banyan::os {
 unsigned allowed_cores();
 // 0 when the machine does not tell.
 std::uint64_t allowed_memory_bytes();
+// Makes allowed_memory_bytes() follow a limit that has changed. The call reads several files.
+void reread_memory_limit();
 
 // The limits of the process's control groups; 0 = none.
 struct GroupLimits {
   unsigned cores = 0;
-  std::uint64_t memory_bytes = 0;
+  std::uint64_t memory_bytes = 0;  // from which the kernel stalls or kills the process
+  bool is_complete = true;         // each file that exists could be read
 };
 // `groups` is the text of /proc/self/cgroup, `root` stands for /sys/fs/cgroup.
 GroupLimits read_group_limits(const std::string& groups, const std::string& root);

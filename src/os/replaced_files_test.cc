@@ -127,5 +127,23 @@ TEST_F(ReplacedFilesTest, limits_of_control_groups_are_found_where_either_versio
   EXPECT_EQ(read_group_limits("nonsense\n", at("none")).memory_bytes, 0U);
 }
 
+TEST_F(ReplacedFilesTest, the_memory_limit_is_the_lowest_at_which_the_kernel_steps_in) {
+  put("v2/a/memory.high", "3000000\n");
+  put("v2/a/b/memory.high", "max\n");
+  put("v2/a/b/memory.max", "4000000\n");
+  EXPECT_EQ(read_group_limits("0::/a/b\n", at("v2")).memory_bytes, 3000000U);
+  put("v1/memory/memory.limit_in_bytes", "9223372036854771712\n");
+  put("v1/memory/memory.stat",
+      "rss 7\nhierarchical_memory_limit 5000000\nhierarchical_memsw_limit 9000000\n");
+  const GroupLimits limits = read_group_limits("4:memory:/task/container\n", at("v1"));
+  EXPECT_EQ(limits.memory_bytes, 5000000U);
+  EXPECT_TRUE(limits.is_complete);
+}
+
+TEST_F(ReplacedFilesTest, a_limit_that_cannot_be_read_is_not_taken_for_none) {
+  put("v2/memory.max/in-the-way", "");
+  EXPECT_FALSE(read_group_limits("0::/\n", at("v2")).is_complete);
+}
+
 }  // namespace
 }  // namespace banyan::os
