@@ -11,9 +11,14 @@
 namespace banyan::deploy {
 namespace {
 
+// A server that reports no room derives its limit from the size of the disk.
+std::int64_t disk_of(const Seen& server) {
+  const std::int64_t room = server.figure("dir_disk_room");
+  return room > 0 ? room : server.figure("dir_disk_size");
+}
+
 MemoryLimit present_limit(const Seen& server) {
-  return limit_of(server.settings, server.figure("total_system_memory"),
-                  server.figure("dir_disk_size"));
+  return limit_of(server.settings, server.figure("total_system_memory"), disk_of(server));
 }
 
 // A pod that is replaced gets the size that is described.
@@ -24,7 +29,7 @@ MemoryLimit limit_to_come(const View& view, const Seen& server) {
                   !is_replaced     ? server.figure("total_system_memory")
                   : container != 0 ? container
                                    : MemoryLimit::kNone / 100,
-                  server.figure("dir_disk_size"));
+                  disk_of(server));
 }
 
 std::int64_t counted_bytes(const Seen& server) {

@@ -20,7 +20,11 @@ MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64
   memory.max_bytes = parse_int(value("maxmemory")).value_or(0);
   memory.is_automatic = value("maxmemory-auto") == "yes";
   memory.budget_bytes = parse_int(value("memory-budget")).value_or(0);
-  const std::int64_t bytes = node::memory_budget(memory, {total, disk}).limit;
+  using Files = node::Machine::Files;
+  const Files files = value("appendonly") == "yes" ? Files::append_only
+                      : value("save").empty()      ? Files::none
+                                                   : Files::snapshots;
+  const std::int64_t bytes = node::memory_budget(memory, {total, disk, files}).limit;
   const std::string policy = value("maxmemory-policy");
   using Evicts = MemoryLimit::Evicts;
   return {

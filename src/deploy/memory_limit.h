@@ -28,7 +28,7 @@ struct MemoryLimit {
 };
 
 // `total` is the memory of the server's machine or container, or 0 if that is not known. `disk` is
-// the size of its disk; a server of an earlier version reports none, and derives its limit as if it
+// the room on its disk; a server of an early version reports none, and derives its limit as if it
 // had none.
 MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64_t disk = 0);
 

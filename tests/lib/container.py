@@ -18,6 +18,12 @@ def own_group() -> tuple[Path, str]:
     return GROUPS / text.rpartition("::/")[2].strip(), "memory.max"
 
 
+def set_limit(node: Node, limit_bytes: int) -> None:
+    """For a server that `contained` has started."""
+    parent, limit_file = own_group()
+    (parent / node.folder.name / limit_file).write_text(str(limit_bytes))
+
+
 @contextmanager
 def contained(nodes: Nodes, limit_bytes: int, **settings: object) -> Iterator[Node]:
     """The new group lies inside that of the test, whose limits therefore still apply."""

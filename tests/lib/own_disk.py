@@ -1,6 +1,7 @@
-"""A file system in memory for one test. On the machine's disk, an fsync or a line of the log waits
-for what compilers and other tests have written, at times for longer than a server's timeout."""
+"""A file system for one test. On the machine's disk, an fsync or a line of the log waits for what
+compilers and other tests have written, at times for longer than a server's timeout."""
 import ctypes
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -25,3 +26,20 @@ def in_memory(folder: Path) -> Iterator[None]:
             libc.umount2(bytes(folder), DETACH)
             with suppress(OSError):
                 folder.rmdir()
+
+
+def mount_small_disk(folder: Path, size: int) -> bool:
+    """Mounts a new file system of `size` bytes, which only this thread and its children see.
+    Returns False without the privileges or the programs for that."""
+    image = folder.with_suffix(".image")
+    folder.mkdir()
+    with image.open("wb") as file:
+        file.truncate(size)
+    steps = (["mkfs.ext4", "-q", "-m", "0", "-N", "256", "-O", "^has_journal", image],
+             ["mount", "-o", "loop", image, folder])
+    try:
+        return (libc.unshare(NEW_MOUNTS) == 0
+                and libc.mount(None, b"/", None, ALL_PRIVATE, None) == 0
+                and all(not subprocess.run(step, capture_output=True).returncode for step in steps))
+    except FileNotFoundError:
+        return False

@@ -279,9 +279,35 @@ def test_a_slot_move_stops_before_it_overfills_its_target(nodes: Nodes):
     assert figure(target, "used_memory_peak") < 50 * MEGABYTE and source.call("DBSIZE") == keys
 
 
+def test_writes_are_refused_at_the_end_of_the_budget_also_without_maxmemory(nodes: Nodes):
+    budget = 100 * MEGABYTE
+    node = nodes.banyan(memory_budget=budget, **PLAIN)
+    with staying_within(budget, node), node.client() as client:
+        for number in range(1000):
+            replies = client.pipeline([WRITERS["string"](f"{number}:{each}", 2000)
+                                       for each in range(100)])
+            if isinstance(replies[-1], ReplyError):
+                break
+    assert str(replies[-1]).startswith("OOM") and figure(node, "used_memory") > budget // 2
+    run_all(node, [("DEL", key) for key in node.call("KEYS", "*[02468]")], at_once=1000)
+    with node.client() as client:
+        wait_until(lambda: client.pipeline([("SET", "a", 1)]) == ["OK"], "it has room again", 60)
+
+
+def test_a_full_cache_has_room_for_large_replies_and_scripts(nodes: Nodes):
+    node = nodes.banyan(threads=1, maxmemory_auto="yes", memory_budget="200mb",
+                        maxmemory_policy="volatile-lru", **PLAIN)
+    run_all(node, [WRITERS["list"]("list", MEGABYTE)] * 18)
+    run_all(node, (("SET", number, bytes(4000), "EX", 9999) for number in range(32_000)), 200)
+    assert figure(node, "evicted_keys") > 0
+    length = node.call("LLEN", "list")
+    assert len(node.call("LRANGE", "list", 0, -1)) == length
+    assert node.call("EVAL", "return #redis.call('LRANGE', KEYS[1], 0, -1)", 1, "list") == length
+
+
 def test_three_quarters_of_the_budget_are_for_the_data(nodes: Nodes):
     node = nodes.banyan(maxmemory_auto="yes", memory_budget="4gb")
-    if min(figure(node, "total_system_memory"), figure(node, "dir_disk_size") // 4) < 4 << 30:
+    if min(figure(node, "total_system_memory"), figure(node, "dir_disk_room") // 4) < 4 << 30:
         raise Skip("the machine is too small")
     assert 3 << 30 <= figure(node, "maxmemory") < 3.1 * 2**30
     node.call("CONFIG", "SET", "memory-budget", "1gb")

@@ -1,5 +1,5 @@
 """With `maxmemory-auto`, the kernel never kills a server whose container has a memory limit."""
-from lib.container import contained
+from lib.container import contained, set_limit
 from lib.memory import MEGABYTE, WRITERS, figure
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
@@ -62,6 +62,28 @@ def test_a_script_that_needs_more_than_the_container_gets_an_error(nodes: Nodes)
         script = "local t = {} for i = 1, 3000 do t[i] = string.rep('x', 100000) .. i end"
         assert "not enough memory" in node.error_of("EVAL", script, 0)
         assert node.call("EVAL", "return 1", 0) == 1
+
+
+def test_the_limit_follows_a_container_that_is_resized(nodes: Nodes):
+    with contained(nodes, 2 * CONTAINER, **CACHE) as node:
+        first = figure(node, "maxmemory")
+        set_limit(node, CONTAINER // 2)
+        wait_until(lambda: figure(node, "memory_budget") == CONTAINER // 2, "it is smaller", 30)
+        write(node, 5000, 100)
+        assert figure(node, "evicted_keys") > 0
+        set_limit(node, 2 * CONTAINER)
+        wait_until(lambda: figure(node, "maxmemory") == first, "it is as large as before", 30)
+
+
+def test_a_replica_keeps_its_data_if_the_new_ones_exceed_its_container(nodes: Nodes):
+    primary = nodes.banyan(save="", repl_diskless_sync_delay=0, enable_debug_command="yes")
+    primary.call("DEBUG", "POPULATE", 9500, "new", 8000)  # a snapshot of only a megabyte
+    with contained(nodes, CONTAINER // 2, save="", dropped_writes_max_size=0) as replica:
+        write(replica, 5000, 20)
+        keys = replica.call("DBSIZE")
+        replica.call("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: "its data alone need more" in replica.log(), "it refuses", 30)
+        assert replica.call("DBSIZE") == keys
 
 
 test_a_cache_is_replaced_during_a_full_sync_that_stalls.limit_s = 180

@@ -144,12 +144,14 @@ std::string budget_lines(Node& node) {
   const std::int64_t budget = node.eviction().budget().total;
   Transit& transit = node.transit();
   return fmt::format(
-      "memory_budget:{}\r\ndir_disk_size:{}\r\ntransit_memory:{}\r\ntransit_memory_room:{}\r\n"
+      "memory_budget:{}\r\ndir_disk_size:{}\r\ndir_disk_room:{}\r\n"
+      "transit_memory:{}\r\ntransit_memory_room:{}\r\n"
       "transit_disk_bytes:{}\r\ntransit_disk_written_bytes:{}\r\ntransit_write_pauses:{}\r\n"
       "transit_failures:{}\r\n",
-      budget == MemoryBudget::kUnknown ? 0 : budget, node.eviction().machine().disk,
-      transit.held_bytes(), transit.room(), transit.spool().disk_bytes(),
-      transit.spool().written_bytes(), transit.holds(), transit.spool().losses());
+      budget == MemoryBudget::kUnknown ? 0 : budget, transit.disk().size(),
+      node.eviction().machine().disk, transit.held_bytes(), transit.room(),
+      transit.spool().disk_bytes(), transit.spool().written_bytes(), transit.holds(),
+      transit.spool().losses());
 }
 
 std::string ratio_lines(const MemoryFigures& m) {

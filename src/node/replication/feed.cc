@@ -209,7 +209,7 @@ void Feed::flush() {
 
 void Feed::pump() {
   if (over_ || !streaming_ || blocked_ || !queue_.empty()) return;
-  if (reader_->is_cut_off()) return close("the replication history has changed");
+  if (reader_->is_cut_off()) return close("the log no longer holds the writes that it needs");
   for (std::size_t total = 0; total < kPumpBytesMax && !blocked_;) {
     std::array<Bytes, 64> pieces;
     const Result<std::size_t> count = reader_->read(pieces, kPumpBytesMax - total);

@@ -49,10 +49,8 @@ Result<> IncomingSnapshot::receive(Bytes bytes) {
     open_.clear();
     return {};
   }
+  TRY_DO(check_disk());
   Spool& spool = transit_.spool();
-  if (is_spooled() && !spool.trouble().empty())
-    return fail(fmt::format("its data do not fit beside the old ones within memory-budget, and {}",
-                            spool.trouble()));
   if (open_.size() + bytes.size() >= Spool::kParcelBytes && !open_.empty())
     parcels_.push_back(is_spooled() ? spool.store(std::exchange(open_, {}))
                                     : spool.keep(std::exchange(open_, {})));
@@ -61,17 +59,28 @@ Result<> IncomingSnapshot::receive(Bytes bytes) {
   return {};
 }
 
-Result<> IncomingSnapshot::check_room() {
-  constexpr std::uint64_t kBytesBetweenChecks = 256UL * 1024;
-  if (bytes_ < next_check_) return {};
-  next_check_ = bytes_ + kBytesBetweenChecks;
-  const auto allocated = static_cast<std::int64_t>(node_.env().allocated_bytes());
+Result<> IncomingSnapshot::check_disk() const {
+  const std::string& trouble = transit_.spool().trouble();
+  if (!is_spooled() || trouble.empty()) return {};
+  return fail(
+      fmt::format("its data do not fit beside the old ones within memory-budget, and {}", trouble));
+}
+
+Result<> IncomingSnapshot::check_budget() const {
+  constexpr std::uint64_t kTableBytesPerKey = 16;  // of tables that have just grown
   const std::int64_t needed =
-      is_spooled() ? static_cast<std::int64_t>(loader_->checked_bytes()) : allocated - old_bytes_;
-  if (const std::int64_t budget = node_.eviction().budget().total;
-      needed > budget && node_.eviction().guard().is_on())
-    return fail(
-        fmt::format("its data alone need more than the memory-budget of {}", memory_text(budget)));
+      is_spooled() ? static_cast<std::int64_t>(loader_->checked_bytes() +
+                                               loader_->keys_seen() * kTableBytesPerKey)
+                   : static_cast<std::int64_t>(node_.env().allocated_bytes()) - old_bytes_;
+  const MemoryBudget& budget = node_.eviction().budget();
+  if (budget.can_hold(needed)) return {};
+  return fail(fmt::format("its data alone need more than the memory-budget of {} leaves for them",
+                          memory_text(budget.total)));
+}
+
+// A few bytes of a snapshot can stand for megabytes, so this follows each piece.
+Result<> IncomingSnapshot::check_room() {
+  TRY_DO(check_budget());
   if (way_ != Way::beside) return {};
   // An estimate that was nearly right is no reason to begin again.
   has_outgrown_room_ = !transit_.has_room_for_copy(old_bytes_, -old_bytes_ / 8);
@@ -86,8 +95,30 @@ bool IncomingSnapshot::awaits_disk() const {
   return is_spooled() && spool.trouble().empty() && !spool.has_caught_up();
 }
 
+Result<bool> IncomingSnapshot::secure() {
+  constexpr std::size_t kParcelsAtOnce = 64;
+  if (!is_spooled()) return true;
+  if (verified_->is_running) return false;
+  if (!verified_->outcome) return std::unexpected(verified_->outcome.error());
+  if (!open_.empty()) parcels_.push_back(transit_.spool().store(std::exchange(open_, {})));
+  if (verified_->parcels == parcels_.size()) return true;
+  TRY_DO(check_disk());
+  if (!parcels_.back()->is_on_disk()) return false;
+  std::vector<ParcelPtr> next;
+  while (verified_->parcels < parcels_.size() && next.size() < kParcelsAtOnce)
+    next.push_back(parcels_[verified_->parcels++]);
+  verified_->is_running = true;
+  transit_.spool().verify(next, [verified = verified_](Result<> outcome) {
+    verified->is_running = false;
+    verified->outcome = std::move(outcome);
+  });
+  return false;
+}
+
 Result<> IncomingSnapshot::finish() {
   TRY_DO(parser_->finish());
+  // After the second pass the old data are gone, and a refusal would save nothing.
+  if (is_spooled() && bytes_loaded_ == 0) TRY_DO(check_budget());
   const DataLoader::Origin& origin = loader_->origin();
   if (origin.has_stream_db) return {};
   return std::unexpected(lacks_database(static_cast<std::uint64_t>(origin.stream_db),
@@ -97,7 +128,7 @@ Result<> IncomingSnapshot::finish() {
 void IncomingSnapshot::begin_loading() {
   CHECK(is_spooled());
   loading_since_ = node_.env().main_loop().now();
-  parcels_.push_back(transit_.spool().keep(std::exchange(open_, {})));
+  CHECK(open_.empty() && verified_->parcels == parcels_.size());
   begin_pass();
 }
 

@@ -3,8 +3,8 @@
 //
 // How it works The head of a snapshot says how much memory its data took. If they fit beside the
 //              old data, they are loaded as they arrive. Otherwise the bytes go to the spool, and
-//              each value is decoded only to check it. The owner then frees the old data, and the
-//              snapshot is loaded from the spool.
+//              each value is decoded only to check it. The spool then reads it all back. Only
+//              after that does the owner free the old data, and load the snapshot from the spool.
 // Threads      The main worker's.
 // Failure      Any error ends the snapshot. Before begin_loading(), the old data are untouched.
 #pragma once
@@ -26,6 +26,9 @@ class IncomingSnapshot {
   Result<> receive(Bytes bytes);
   // Whether no more should be received until the disk has caught up.
   bool awaits_disk() const;
+  // Call this after the last byte until it returns true: the disk then holds the snapshot intact,
+  // or is not needed.
+  Result<bool> secure();
   // Whether receive() has failed because the data were larger than the head said.
   bool has_outgrown_room() const { return has_outgrown_room_; }
   // Call this after the last byte, and again when load_some() has returned true.
@@ -45,8 +48,16 @@ class IncomingSnapshot {
  private:
   enum class Way : std::uint8_t { undecided, beside, spooled };
 
+  struct Verification {  // may outlive this
+    std::size_t parcels = 0;
+    bool is_running = false;
+    Result<> outcome;
+  };
+
   void begin_pass();
   bool choose_way(std::optional<std::int64_t> announced_bytes);
+  Result<> check_disk() const;
+  Result<> check_budget() const;
   Result<> check_room();
 
   Node& node_;
@@ -59,7 +70,8 @@ class IncomingSnapshot {
   std::unique_ptr<persist::RdbLoader> parser_;
   std::deque<ParcelPtr> parcels_;
   std::string open_;  // follows the parcels
-  std::uint64_t bytes_ = 0, bytes_loaded_ = 0, next_check_ = 0;
+  std::uint64_t bytes_ = 0, bytes_loaded_ = 0;
+  const std::shared_ptr<Verification> verified_ = std::make_shared<Verification>();
   bool has_outgrown_room_ = false;
   Instant loading_since_{};
 };

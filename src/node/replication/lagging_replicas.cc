@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "node/storage/transit.h"
 
 namespace banyan::node {
@@ -11,7 +12,8 @@ LaggingReplicas::LaggingReplicas(Node& node, const Feeds& feeds)
 
 // While the disk fails, the backlog gives up its part of it.
 std::int64_t LaggingReplicas::backlog_on_disk() const {
-  const std::int64_t wanted = node_.settings().replication.backlog_disk_bytes;
+  const std::int64_t wanted =
+      std::min(node_.settings().replication.backlog_disk_bytes, backlog_room_);
   return wanted > 0 && node_.log().active() && spool_.trouble().empty() ? wanted : 0;
 }
 
@@ -64,7 +66,41 @@ void LaggingReplicas::on_turn() {
   if (disk_.lag_bytes() > harmless) disk_.drop_before(next);
 }
 
+// The oldest segment stays on the disk until the backlog has left all of it.
+void LaggingReplicas::fit_backlog() {
+  const std::int64_t wanted = node_.settings().replication.backlog_disk_bytes;
+  const DiskAccount& account = node_.transit().disk();
+  backlog_room_ = INT64_MAX;
+  if (wanted == 0 || account.size() == 0) return;
+  const std::int64_t others =
+      std::max(static_cast<std::int64_t>(spool_.disk_bytes()) - disk_.bytes(),
+               static_cast<std::int64_t>(spool_.segment_bytes()));
+  backlog_room_ = std::max<std::int64_t>(account.room_for_spool() - others, 0);
+  const auto longest = disk_.bytes() + static_cast<std::int64_t>(Spool::kParcelBytes);
+  const Instant now = node_.main_worker().loop().now();
+  if (backlog_room_ >= std::min(wanted, longest) || now < next_notice_) return;
+  next_notice_ = now + 1h;
+  node_.logger().warning(
+      "The backlog on disk is cut to {} instead of the {} of repl-backlog-disk-size, to leave room "
+      "for the next snapshot. Give 'dir' more room, or lower that setting.",
+      memory_text(backlog_room_), memory_text(wanted));
+}
+
+// Ends the replicas that keep the oldest part of the log on disk, if that lets a snapshot fit.
+void LaggingReplicas::give_way() {
+  if (disk_.is_empty()) return;
+  const std::int64_t shortfall = node_.transit().disk().shortfall();
+  if (shortfall == 0 || shortfall > disk_.bytes()) return;
+  const log::Offset kept = disk_.first() + shortfall;
+  for_each_feed(feeds_, [&](Feed& feed) {
+    if (feed.cursor() != nullptr && feed.cursor()->position() < kept)
+      feed.give_up("the writes that it still needs take the room on disk that a snapshot lacks");
+  });
+}
+
 void LaggingReplicas::tick() {
+  fit_backlog();
+  give_way();
   on_turn();
   std::map<std::uint64_t, Instant> over_soft_limit;
   for_each_feed(feeds_, [&](Feed& feed) { judge(feed, over_soft_limit); });

@@ -71,10 +71,12 @@ Result<std::size_t> LogCursor::read(std::span<Bytes> pieces, std::size_t max_byt
     return reader_->read(pieces, max_bytes);
   if (is_cut_off()) return 0;
   if (chunk_ == nullptr) {
-    const auto& part =
-        *std::prev(std::ranges::upper_bound(disk_.parts_, position_, {}, &LogOnDisk::Part::start));
-    TRY(chunk_, part.parcel->read());
-    chunk_start_ = part.start;
+    std::deque<LogOnDisk::Part>& parts = disk_.parts_;
+    const auto next = std::ranges::upper_bound(parts, position_, {}, &LogOnDisk::Part::start);
+    chunk_start_ = std::prev(next)->start;
+    Result<Chunk> chunk = std::prev(next)->parcel->read();
+    if (!chunk) parts.erase(parts.begin(), next);
+    TRY(chunk_, std::move(chunk));
   }
   pieces[0] = Bytes(*chunk_).substr(static_cast<std::size_t>(position_ - chunk_start_), max_bytes);
   return 1;

@@ -5,8 +5,8 @@
 // Invariants   The parcels have no gaps, and end where the reader of the log stands. So every
 //              offset from first() on is in a parcel or in memory. One copy serves all replicas.
 // Threads      The main worker's; INFO reads alone on the node.
-// Failure      A cursor reports a parcel that cannot be read. If the spool cannot write, no more of
-//              the log is moved.
+// Failure      A cursor reports a parcel that cannot be read, and the log then begins behind that
+//              parcel. If the spool cannot write, no more of the log is moved.
 #pragma once
 
 #include <deque>

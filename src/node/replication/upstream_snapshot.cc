@@ -61,8 +61,11 @@ bool Upstream::must_pause() {
   if (link_.is_replacing()) return socket_ != nullptr;
   if (!payload_) return false;
   if (!dropped_.error().empty()) load_error_ = dropped_.error();
-  return load_error_.empty() &&
-         (delay_.must_wait() || incoming_->awaits_disk() || (is_received_ && dropped_.is_saving()));
+  if (!load_error_.empty()) return false;
+  if (!is_received_) return delay_.must_wait() || incoming_->awaits_disk();
+  const Result<bool> is_secure = incoming_->secure();
+  if (!is_secure) load_error_ = is_secure.error().describe();
+  return is_secure && (!*is_secure || delay_.must_wait() || dropped_.is_saving());
 }
 
 void Upstream::end_snapshot() {

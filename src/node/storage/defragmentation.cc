@@ -49,8 +49,12 @@ void Defragmentation::look() {
   const Instant now = node_.env().main_loop().now();
   next_look_ = now + kLookPeriod;
   const ProcessStats memory = node_.env().process_stats();
-  const int wanted =
-      defrag_effort(node_.settings().memory, memory, node_.eviction().budget().limit);
+  // Without a limit, waste must still not keep the process at the end of its budget.
+  const Eviction& eviction = node_.eviction();
+  const MemoryBudget& budget = eviction.budget();
+  const int wanted = defrag_effort(
+      node_.settings().memory, memory,
+      budget.limit == 0 && eviction.guard().is_short() ? budget.for_data() : budget.limit);
   if (!pass_) {
     if (wanted == 0 || (now < futile_until_ && waste_of(memory) <= futile_waste_)) return;
     pass_.emplace(node_.keyspace(), *mover_, keys_);

@@ -9,6 +9,7 @@
 #include "node/clients/metrics.h"
 #include "node/log/log_history.h"
 #include "node/storage/active_expiry.h"
+#include "node/storage/transit.h"
 #include "resp/by_server.h"
 
 namespace banyan::node {
@@ -41,9 +42,12 @@ Eviction::Eviction(Node& node, unsigned workers)
 }
 
 void Eviction::on_settings() {
-  if (const std::string& directory = node_.settings().persistence.directory;
-      std::exchange(measured_directory_, directory) != directory)
-    machine_.disk = static_cast<std::int64_t>(node_.env().files().disk_space(directory).size);
+  const config::Persistence& files = node_.settings().persistence;
+  machine_.files = files.append_only           ? Machine::Files::append_only
+                   : files.save_points.empty() ? Machine::Files::none
+                                               : Machine::Files::snapshots;
+  node_.transit().disk().on_settings();
+  machine_.disk = disk_room();
   budget_ = memory_budget(settings(), machine_);
   const std::int64_t limit = budget_.limit;
   guard_.set_total(settings().is_automatic || settings().budget_bytes != 0 ? budget_.total : 0,
@@ -51,10 +55,10 @@ void Eviction::on_settings() {
   const auto workers = static_cast<std::int64_t>(shares_.size());
   deletion_ = resp::by_server(settings().lazy_eviction ? "UNLINK" : "DEL");
   reserve_ = std::min<std::int64_t>(limit / 1024, 16 * 1024);
-  allowance_max_ = limit / 256 / workers;
+  allowance_max_ = (limit == 0 && guard_.is_on() ? budget_.total : limit) / 256 / workers;
   for (Share& share : shares_) share.pool.clear();  // another policy has other scores
   for (const auto& worker : node_.workers()) {
-    worker->dispatcher().memory().limit(limit != 0);
+    worker->dispatcher().memory().limit(limit != 0 || guard_.is_on());
     commands::Context& context = worker->dispatcher().context();
     context.memory_limit = limit == 0 ? SIZE_MAX : static_cast<std::size_t>(limit);
     context.lfu = settings().policy == EvictionPolicy::volatile_lfu ||
@@ -66,12 +70,31 @@ void Eviction::on_settings() {
   }
 }
 
-std::int64_t Eviction::lendable(std::int64_t clients_bytes, std::int64_t present) const {
-  if (!settings().is_automatic || budget_.total == MemoryBudget::kUnknown) return 0;
-  const std::int64_t data = static_cast<std::int64_t>(node_.env().allocated_bytes()) -
-                            clients_bytes - static_cast<std::int64_t>(interpreter_bytes());
-  const std::int64_t wanted = budget_.lendable(data);
-  return present != 0 && std::abs(wanted - present) < budget_.total / 64 ? present : wanted;
+// Other programs may fill the disk for a moment. That stops the growth of the data, but costs keys
+// only when a snapshot has failed for it.
+std::int64_t Eviction::disk_room() const {
+  const DiskAccount& disk = node_.transit().disk();
+  const std::int64_t before = machine_.disk;
+  std::int64_t room = disk.room();
+  if (!settings().is_automatic || before == 0 || room == 0) return room;
+  if (room < before && !disk.is_too_small())
+    room = std::clamp(copies_on_disk(settings(), machine_) * counted_bytes(), room, before);
+  return std::abs(room - before) > before / 32 ? room : before;
+}
+
+Loans Eviction::loans(std::int64_t clients_bytes, const Loans& present) const {
+  if (!settings().is_automatic || budget_.total == MemoryBudget::kUnknown) return {};
+  const auto allocated = static_cast<std::int64_t>(node_.env().allocated_bytes());
+  const Loans wanted = loans_of(budget_,
+                                {.allocated = allocated,
+                                 .resident = std::max(guard_.occupied_bytes(), allocated),
+                                 .clients = clients_bytes,
+                                 .interpreters = static_cast<std::int64_t>(interpreter_bytes())},
+                                std::ssize(shares_));
+  const auto is_near = [](std::int64_t a, std::int64_t b) { return std::abs(a - b) <= b / 32; };
+  return is_near(wanted.clients, present.clients) && is_near(wanted.script, present.script)
+             ? present
+             : wanted;
 }
 
 void Eviction::on_new_limit() {
@@ -104,10 +127,9 @@ bool Eviction::is_random() const {
 }
 
 // A replica that is loading its primary's data holds both old and new: that is no reason to evict.
-bool Eviction::is_enforced(Instant now) const {
+bool Eviction::is_in_charge(Instant now) const {
   const dispatch::Policy& policy = node_.policy();
-  if (budget_.limit == 0 || policy.loading || policy.pause != dispatch::PauseKind::none)
-    return false;
+  if (policy.loading || policy.pause != dispatch::PauseKind::none) return false;
   if (policy.is_replica) return !node_.settings().replication.ignore_maxmemory && policy.link_is_up;
   return !policy.lease.is_over(now);
 }
@@ -132,6 +154,11 @@ std::uint64_t Eviction::bytes_not_counted() const {
          node_.shared().receipts.memory_bytes() + (site ? site->memory_bytes() : 0);
 }
 
+std::int64_t Eviction::counted_bytes() const {
+  const std::uint64_t not_counted = bytes_not_counted(), used = node_.env().allocated_bytes();
+  return static_cast<std::int64_t>(used - std::min(not_counted, used));
+}
+
 std::uint64_t Eviction::interpreter_bytes() const {
   std::uint64_t bytes = 0;
   for (const auto& worker : node_.workers()) bytes += worker->dispatcher().scripts().memory_bytes();
@@ -143,13 +170,13 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
   const Loop& loop = node_.workers()[dispatcher.worker()]->loop();
   const Instant now = loop.now();
   guard_.look(loop);
+  if (is_exhausted(now)) {
+    allowance.limit(true);
+    return false;
+  }
   if (!is_enforced(now)) {
     allowance.renew(allowance_max_);
     return true;
-  }
-  if (guard_.is_exhausted()) {
-    allowance.limit(true);
-    return false;
   }
   const std::int64_t excess = this->excess();
   Round round;
@@ -173,7 +200,7 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
 
 bool Eviction::is_full(Instant now) const {
   const bool can_evict = !is_forbidden() && !has_failed_;
-  return is_enforced(now) && (guard_.is_exhausted() || (!can_evict && excess() > 0));
+  return is_exhausted(now) || (is_enforced(now) && !can_evict && excess() > 0);
 }
 
 // The keys of these slots cannot be evicted until the move is complete.
@@ -182,13 +209,9 @@ Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
   Instant& admitted_at = shares_[dispatcher.worker()].import_admitted_at;
   if (admitted_at == now) return {};
   const bool has_limit = budget_.limit != 0;
-  const auto data = [this] {
-    return static_cast<std::int64_t>(node_.env().allocated_bytes() -
-                                     std::min(bytes_not_counted(), node_.env().allocated_bytes()));
-  };
-  const bool has_room = has_limit
-                            ? (!is_forbidden() && !has_failed_) || data() < budget_.limit / 100 * 99
-                            : budget_.spare(data()) > 0;
+  const bool has_room =
+      has_limit ? (!is_forbidden() && !has_failed_) || counted_bytes() < budget_.limit / 100 * 99
+                : budget_.spare(counted_bytes()) > 0;
   if (has_room) admitted_at = now;
   if (has_room) return {};
   return fail(Errc::custom,

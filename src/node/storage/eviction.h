@@ -47,8 +47,12 @@ class Eviction final : public dispatch::MemoryLimit {
   const MemoryGuard& guard() const { return guard_; }
   const MemoryBudget& budget() const { return budget_; }
   const Machine& machine() const { return machine_; }
-  // What clients and scripts may borrow together; 0: any amount. It changes only in large steps.
-  std::int64_t lendable(std::int64_t clients_bytes, std::int64_t present) const;
+  // The machine or the container has another size. on_settings() must follow.
+  void set_machine_memory(std::int64_t bytes) { machine_.memory = bytes; }
+  // Whether on_settings() would derive the limit from another room on the disk.
+  bool has_disk_changed() const { return disk_room() != machine_.disk; }
+  // They change only in large steps.
+  Loans loans(std::int64_t clients_bytes, const Loans& present) const;
 
   // How long memory has been above maxmemory: in all, and since it last rose above.
   struct Exceeded {
@@ -59,6 +63,7 @@ class Eviction final : public dispatch::MemoryLimit {
   std::uint64_t interpreter_bytes() const;
   // Those, and what is kept for snapshots, replicas, the append-only file and other sites.
   std::uint64_t bytes_not_counted() const;
+  std::int64_t counted_bytes() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
  private:
@@ -82,7 +87,10 @@ class Eviction final : public dispatch::MemoryLimit {
   bool is_volatile() const;  // only keys with an expiry may go
   bool is_random() const;
   bool is_forbidden() const;
-  bool is_enforced(Instant now) const;
+  bool is_in_charge(Instant now) const;  // this node may evict keys and refuse writes
+  bool is_enforced(Instant now) const { return budget_.limit != 0 && is_in_charge(now); }
+  bool is_exhausted(Instant now) const { return guard_.is_exhausted() && is_in_charge(now); }
+  std::int64_t disk_room() const;
   std::int64_t excess() const;  // negative: so many bytes are free
   Round evict(dispatch::Dispatcher& dispatcher, std::int64_t excess);
   std::int64_t reclaim_hidden(dispatch::Dispatcher& dispatcher);
@@ -96,7 +104,6 @@ class Eviction final : public dispatch::MemoryLimit {
 
   Node& node_;
   Machine machine_;
-  std::string measured_directory_;  // whose disk is in machine_
   std::vector<Share> shares_;
   MemoryGuard guard_{node_};
   // As the settings say.

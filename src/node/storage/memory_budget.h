@@ -30,32 +30,67 @@ struct MemoryBudget {
   std::int64_t spare(std::int64_t used) const {
     return (total / 100 * 85 - std::min(kProgramBytes * 3 / 4, total / 4)) / 11 * 10 - used;
   }
+  // Whether a process with `data` bytes can exist at all, without any margin.
+  bool can_hold(std::int64_t data) const {
+    return data + data / 32 + std::min(kProgramBytes / 2, total / 4) <= total;
+  }
   // What data in transit may hold even if nothing is spare.
   std::int64_t transit_min() const { return std::max<std::int64_t>(total / 32, 2L * 1024 * 1024); }
-  // What clients and scripts may borrow with `maxmemory-auto`, beside `data` bytes.
-  std::int64_t lendable(std::int64_t data) const {
-    return std::max(std::min(spare(data), for_two_copies()), total / 8);
-  }
 };
+
+// What clients and scripts may borrow with `maxmemory-auto`; 0: any amount.
+struct Loans {
+  std::int64_t clients = 0;  // all together
+  std::int64_t script = 0;   // the interpreter of each worker
+  bool operator==(const Loans&) const = default;
+};
+
+// Who uses the memory of a server, in bytes.
+struct MemoryUse {
+  std::int64_t allocated = 0;
+  std::int64_t resident = 0;  // without the free pages of the allocator
+  std::int64_t clients = 0, interpreters = 0;
+};
+
+// Clients and scripts are sure of half each of what the data leave spare. Beyond that, either may
+// take what is really free, up to its share of a second copy. A full cache has nothing spare, but
+// it evicts keys for its clients, and a script gives its memory back.
+inline Loans loans_of(const MemoryBudget& budget, const MemoryUse& use, std::int64_t workers) {
+  const std::int64_t most = budget.for_two_copies(), shares = std::max<std::int64_t>(workers, 2);
+  const std::int64_t spare = budget.spare(use.allocated - use.clients - use.interpreters);
+  const std::int64_t sure = std::max(std::min(spare, most), budget.total / 8);
+  const std::int64_t free = budget.total / 100 * 97 - use.resident;
+  return {.clients = std::max(sure / 2, std::min(free + use.clients, most / 2)),
+          .script = std::max(sure / shares,
+                             std::min((free + use.interpreters) / workers, most / shares))};
+}
 
 // The surroundings of a server, in bytes.
 struct Machine {
   std::int64_t memory = 0;  // of the machine or the container; 0: unknown
-  std::int64_t disk = 0;    // the size of the file system of `dir`; 0: it is not a usable disk
+  std::int64_t disk = 0;    // the room for its files in `dir`; 0: it is not a usable disk
+  enum class Files : std::uint8_t { none, snapshots, append_only } files = Files::none;
 };
 
-inline MemoryBudget memory_budget(const config::Memory& settings, const Machine& machine) {
+// How many times the data must fit on the disk; 0: the disk does not bound them.
+inline std::int64_t copies_on_disk(const config::Memory& settings, const Machine& machine) {
   // The files of a server, with a rewrite and the data in transit, can reach this multiple.
-  constexpr std::int64_t kCopiesOnDisk = 4;
+  if (settings.max_bytes == 0) return 4;
+  // Whoever sets `maxmemory` gets it, unless the next file could not be written beside the last.
+  if (machine.disk == 0 || machine.files == Machine::Files::none) return 0;
+  return machine.files == Machine::Files::snapshots ? 2 : 3;
+}
+
+inline MemoryBudget memory_budget(const config::Memory& settings, const Machine& machine) {
   MemoryBudget budget{.limit = settings.max_bytes};
   for (const std::int64_t bound : {settings.budget_bytes, machine.memory})
     if (bound != 0) budget.total = std::min(budget.total, bound);
   if (!settings.is_automatic || budget.total == MemoryBudget::kUnknown) return budget;
-  // Whoever sets `maxmemory` has chosen the disk for it.
-  const std::int64_t wanted = settings.max_bytes != 0
-                                  ? settings.max_bytes
-                                  : std::max(machine.disk / kCopiesOnDisk, budget.for_two_copies());
-  budget.limit = std::max<std::int64_t>(std::min(wanted, budget.for_data()), 1);
+  std::int64_t limit = budget.for_data();
+  if (settings.max_bytes != 0) limit = std::min(limit, settings.max_bytes);
+  if (const std::int64_t copies = copies_on_disk(settings, machine); copies != 0)
+    limit = std::min(limit, std::max(machine.disk / copies, budget.for_two_copies()));
+  budget.limit = std::max<std::int64_t>(limit, 1);
   return budget;
 }
 

@@ -27,6 +27,29 @@ TEST(MemoryBudgetTest, the_limit_exceeds_what_fits_twice_only_as_far_as_the_disk
   EXPECT_EQ(derived({8 * kGib, 10 * kGib}, 5 * kGib), 5 * kGib);
 }
 
+TEST(MemoryBudgetTest, a_chosen_limit_is_lowered_only_if_its_files_could_not_be_replaced) {
+  using Files = Machine::Files;
+  const std::int64_t twice = MemoryBudget{8 * kGib}.for_two_copies();
+  EXPECT_EQ(derived({8 * kGib, kGib, Files::none}, 5 * kGib), 5 * kGib);
+  EXPECT_EQ(derived({8 * kGib, 10 * kGib, Files::snapshots}, 5 * kGib), 5 * kGib);
+  EXPECT_EQ(derived({8 * kGib, 8 * kGib, Files::snapshots}, 5 * kGib), 4 * kGib);
+  EXPECT_EQ(derived({8 * kGib, 12 * kGib, Files::append_only}, 5 * kGib), 4 * kGib);
+  EXPECT_EQ(derived({8 * kGib, kGib, Files::append_only}, 5 * kGib), twice);
+  EXPECT_EQ(derived({8 * kGib, kGib, Files::append_only}, kGib), kGib);
+}
+
+TEST(MemoryBudgetTest, a_full_cache_lends_what_is_free_up_to_half_a_second_copy) {
+  const MemoryBudget budget{8 * kGib};
+  const std::int64_t data = budget.for_data(), half = budget.for_two_copies() / 2;
+  EXPECT_EQ(loans_of(budget, {.allocated = data, .resident = data}, 1), (Loans{half, half}));
+  const std::int64_t resident = budget.total / 100 * 87, free = budget.total / 100 * 10;
+  EXPECT_EQ(loans_of(budget, {.allocated = data, .resident = resident}, 1), (Loans{free, free}));
+  // What clients hold is no longer free for scripts.
+  EXPECT_EQ(
+      loans_of(budget, {.allocated = data + free, .resident = resident + free, .clients = free}, 1),
+      (Loans{free, budget.total / 16}));
+}
+
 TEST(MemoryBudgetTest, the_memory_that_data_need_is_enough_for_them) {
   for (const std::int64_t data : {kGib / 16, kGib + 7, 100 * kGib})
     EXPECT_GE(MemoryBudget{MemoryBudget::needed_for(data)}.for_data(), data);

@@ -2,8 +2,9 @@
 // within the budget. The limit on the data is not enough for that while the allocator holds many
 // free or half-empty pages. docs/internals/details/memory.md lists the steps.
 //
-// Vocabulary   Memory is *short* above 90 % of the budget, and *exhausted* above 95 %. The
-//              *reduction* is how much lower the limit on the data is for the time being.
+// Vocabulary   Memory is *short* above 90 % of the budget, and *exhausted* above 95 %: writes
+//              that need memory are then refused. The *reduction* is how much lower the limit on
+//              the data is for the time being.
 // Cost         The further the process is from the limit, the more rarely its size is read.
 // Threads      look() and the figures: any worker. set_total(): alone on the node. The rest: the
 //              main worker.
@@ -27,19 +28,23 @@ class MemoryGuard {
 
   bool is_on() const { return total_ != 0; }
   bool is_short() const { return percent_ >= kShortPercent; }
-  bool is_exhausted() const { return percent_ >= kExhaustedPercent; }
+  bool is_exhausted() const { return is_exhausted_; }
+  // What was resident at the last look, without the pages that the allocator has free.
+  std::int64_t occupied_bytes() const { return occupied_bytes_; }
   std::int64_t reduction() const { return reduction_; }
 
  private:
   static constexpr int kPurgePercent = 80, kShortPercent = 90, kExhaustedPercent = 95;
 
   std::int64_t measure();
+  std::int64_t transit_bytes() const;
   void relieve();
 
   Node& node_;
   std::int64_t total_ = 0, limit_ = 0;
   std::atomic<Instant> next_look_{};
-  std::atomic<std::int64_t> percent_ = 0, reduction_ = 0;
+  std::atomic<std::int64_t> percent_ = 0, reduction_ = 0, occupied_bytes_ = 0;
+  std::atomic<bool> is_exhausted_ = false;
   Instant next_warning_{};
 };
 

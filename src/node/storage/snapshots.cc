@@ -5,6 +5,7 @@
 #include "node/clients/all_workers.h"
 #include "node/clients/pause.h"
 #include "node/node.h"
+#include "node/storage/transit.h"
 
 namespace banyan::node {
 
@@ -69,6 +70,7 @@ class Snapshots::FileTarget final : public RdbTarget {
           if (shared->target == nullptr) return;
           CHECK(shared->target->behind_ >= size);
           shared->target->behind_ -= size;
+          shared->target->written_ += static_cast<std::int64_t>(size);
         });
   }
   void on_end() override {
@@ -92,6 +94,7 @@ class Snapshots::FileTarget final : public RdbTarget {
     on_end();
   }
   std::size_t bytes_behind() const override { return behind_; }
+  std::int64_t written() const { return written_; }
 
  private:
   struct Shared {
@@ -108,6 +111,7 @@ class Snapshots::FileTarget final : public RdbTarget {
   Loop& loop_;
   std::shared_ptr<Shared> shared_;
   std::size_t behind_ = 0;
+  std::int64_t written_ = 0;
 };
 
 Snapshots::Snapshots(Node& node)
@@ -166,6 +170,10 @@ void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content
 
 Duration Snapshots::running_for() const {
   return is_running() ? node_.main_worker().loop().now() - started_ : Duration{0};
+}
+
+std::optional<std::int64_t> Snapshots::file_bytes() const {
+  return file_ == nullptr ? std::nullopt : std::optional(file_->written());
 }
 
 // The node ends with this save: its log says so already.
@@ -316,6 +324,9 @@ void Snapshots::on_file_over(bool ok, const std::string& error, std::int64_t byt
   const Worker::Inside inside(node_.main_worker());
   CHECK(is_running() && walk_->is_over());
   file_.reset();
+  if (kind_ != Kind::copy)
+    node_.transit().disk().on_file_over(ok ? std::optional(bytes) : std::nullopt,
+                                        kind_ == Kind::save);
   if (kind_ == Kind::save) {
     on_save_over(ok, error);
   } else if (!ok) {
@@ -389,6 +400,9 @@ Result<> Snapshots::write_now(const Base& file) {
     if (const Duration left = delay_.left(); left > Duration{0}) node_.env().main_loop().hang(left);
   }
   walk_.reset();
+  const auto bytes = static_cast<std::int64_t>(target.writer->bytes_written());
+  node_.transit().disk().on_file_over(target.result ? std::optional(bytes) : std::nullopt,
+                                      kind_ == Kind::save);
   return std::move(target.result);
 }
 

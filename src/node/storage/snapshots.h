@@ -50,6 +50,8 @@ class Snapshots {
   bool is_saving() const { return file_ != nullptr && kind_ == Kind::save; }
   bool is_rewriting() const { return is_running() && kind_ == Kind::base; }
   Duration running_for() const;
+  // About how much of the file has been written; empty unless one is being written.
+  std::optional<std::int64_t> file_bytes() const;
   const RdbWalk* walk() const { return walk_.get(); }
   const SaveStats& stats() const { return stats_; }
   SaveStats& stats() { return stats_; }

@@ -5,12 +5,14 @@
 #include <algorithm>
 
 #include "base/amounts.h"
+#include "base/crc.h"
 #include "node/clients/worker.h"
 
 namespace banyan::node {
 namespace {
 
-constexpr std::uint64_t kSegmentBytesMin = 16UL * 1024 * 1024;
+constexpr std::uint64_t kSegmentBytes = 16UL * 1024 * 1024;  // less on a small disk
+constexpr std::uint64_t kSegmentsPerDiskMin = 64;
 constexpr std::uint64_t kSegmentsPerFactor = 32;  // they grow, so that few are open
 constexpr std::size_t kWaitingParcelsMax = 4;
 constexpr Duration kRetryPause = 1s, kWarningPeriod = 1min;
@@ -18,28 +20,39 @@ constexpr Duration kRetryPause = 1s, kWarningPeriod = 1min;
 Result<> check_space(Files& files, std::uint64_t bytes) {
   const DiskSpace space = files.disk_space(".");
   if (space.size == 0) return fail("'dir' is in memory, or cannot be written");
-  if (space.free >= bytes + space.size / 20) return {};
+  if (space.free >= bytes + space.size / Spool::kFreeShare) return {};
   return fail(fmt::format("the disk of 'dir' has only {} free",
                           memory_text(static_cast<std::int64_t>(space.free))));
 }
 
+// With the usual start of 0, any number of zeros would have the checksum 0.
+std::uint64_t checksum_of(Bytes bytes) { return crc64(UINT64_MAX, bytes); }
+
 }  // namespace
 
-Result<Chunk> Parcel::read() const {
-  if (bytes_ != nullptr) return bytes_;
-  File& file = *segment_->source;
-  TRY_DO(file.seek(at_));
-  std::string bytes(size_, '\0');
-  for (std::size_t done = 0; done < size_;) {
-    TRY(const std::size_t count, file.read(bytes.data() + done, size_ - done));
+Result<> Parcel::Place::read(std::string& bytes) const {
+  const std::lock_guard lock(segment->reading);
+  File& file = *segment->source;
+  TRY_DO(file.seek(at));
+  for (std::size_t done = 0; done < bytes.size();) {
+    TRY(const std::size_t count, file.read(bytes.data() + done, bytes.size() - done));
     if (count == 0) return fail(Errc::io, "a temporary file is shorter than what was written");
     done += count;
   }
+  if (checksum_of(bytes) == checksum) return {};
+  return fail("a temporary file in 'dir' is damaged: the disk did not return what was written");
+}
+
+Result<Chunk> Parcel::read() const {
+  if (bytes_ != nullptr) return bytes_;
+  std::string bytes(size_, '\0');
+  TRY_DO(place_.read(bytes));
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
 struct Spool::Batch {
   std::vector<std::pair<std::weak_ptr<Parcel>, Chunk>> parcels;
+  std::vector<std::uint64_t> checksums;  // of the parcels
   std::uint64_t bytes = 0;
   std::shared_ptr<Parcel::Segment> segment;
   std::string new_path;  // set if the segment must be created
@@ -74,6 +87,28 @@ ParcelPtr Spool::store(std::string bytes) {
   stored_.emplace_back(parcel);
   write_next();
   return parcel;
+}
+
+// The kernel reports a failed write-back only to a sync, and its cache hides the loss for a while.
+void Spool::verify(std::span<const ParcelPtr> parcels,
+                   std::move_only_function<void(Result<>)> done) {
+  std::vector<std::pair<Parcel::Place, std::size_t>> places;
+  for (const ParcelPtr& parcel : parcels)
+    if (parcel->is_on_disk()) places.emplace_back(parcel->place_, parcel->size());
+  const auto check = [](const auto& all) -> Result<> {
+    const Parcel::Segment* synced = nullptr;
+    std::string bytes;
+    for (const auto& [place, size] : all) {
+      if (std::exchange(synced, place.segment.get()) != place.segment.get())
+        TRY_DO(place.segment->source->sync());
+      bytes.resize(size);
+      TRY_DO(place.read(bytes));
+    }
+    return {};
+  };
+  const auto outcome = std::make_shared<Result<>>();
+  disk_.offload([check, outcome, places = std::move(places)] { *outcome = check(places); },
+                [outcome, done = std::move(done)]() mutable { done(std::move(*outcome)); });
 }
 
 bool Spool::has_caught_up() const {
@@ -128,8 +163,7 @@ void Spool::write_next() {
   const auto batch = std::make_shared<Batch>();
   fill(*batch);
   if (batch->parcels.empty()) return;
-  if (!is_last_open_ ||
-      segments_.back()->size >= std::max(kSegmentBytesMin, disk_bytes() / kSegmentsPerFactor)) {
+  if (!is_last_open_ || segments_.back()->size >= segment_bytes()) {
     if (is_last_open_) segments_.back()->target.reset();
     segments_.push_back(std::make_shared<Parcel::Segment>());
     batch->new_path = fmt::format("temp-spool-{}-{}", node_.env().process_id(), ++segments_made_);
@@ -150,11 +184,14 @@ Result<> Spool::write(Files& files, Batch& batch) {
   Parcel::Segment& segment = *batch.segment;
   if (!batch.new_path.empty()) {
     TRY(segment.target, files.create(batch.new_path));
-    Result<std::unique_ptr<File>> source = files.open_read(batch.new_path);
+    Result<std::unique_ptr<File>> source = files.open_update(batch.new_path);
     TRY_DO(files.remove(batch.new_path));  // the file exists until it is closed
     TRY(segment.source, std::move(source));
   }
-  for (const auto& [parcel, bytes] : batch.parcels) TRY_DO(segment.target->write_all(*bytes));
+  for (const auto& [parcel, bytes] : batch.parcels) {
+    batch.checksums.push_back(checksum_of(*bytes));
+    TRY_DO(segment.target->write_all(*bytes));
+  }
   return {};
 }
 
@@ -173,13 +210,13 @@ void Spool::on_written(Batch& batch) {
     return node_.logger().warning("Data in transit cannot be buffered on disk: {}.", trouble_);
   }
   trouble_.clear();
-  for (const auto& [weak, bytes] : parcels) {
+  for (std::size_t i = 0; i < parcels.size(); ++i) {
+    const auto& [weak, bytes] = parcels[i];
     const std::uint64_t at = std::exchange(segment->size, segment->size + bytes->size());
     const ParcelPtr parcel = weak.lock();
     if (parcel == nullptr) continue;
     parcel->bytes_ = nullptr;
-    parcel->segment_ = segment;
-    parcel->at_ = at;
+    parcel->place_ = {.segment = segment, .at = at, .checksum = batch.checksums[i]};
   }
   written_bytes_ += batch.bytes;
 }
@@ -196,6 +233,12 @@ void Spool::tick() {
     disk_.offload([closed = std::move(segment)]() mutable { closed = nullptr; }, [] {});
     return true;
   });
+}
+
+std::uint64_t Spool::segment_bytes() const {
+  return std::max(
+      std::clamp<std::uint64_t>(disk_size_ / kSegmentsPerDiskMin, kBatchBytes, kSegmentBytes),
+      disk_bytes() / kSegmentsPerFactor);
 }
 
 std::uint64_t Spool::disk_bytes() const {

@@ -8,17 +8,20 @@
 //              parcels, since they will be needed last. A segment is closed when its last parcel is
 //              gone.
 // Invariants   A parcel leaves memory only after it has been written. While it is in memory, it is
-//              charged as TransferMemory. The segments leave a twentieth of the disk free.
+//              charged as TransferMemory. The segments leave a twentieth of the disk free. What
+//              is read from a segment is compared with a checksum that has stayed in memory.
 // Threads      keep(): any worker. The rest: the main worker's. A thread of its own writes, and the
 //              main worker reads.
 // Failure      If a write fails, its parcels stay in memory, and trouble() says why. The spool
-//              tries again after a second.
+//              tries again after a second. A parcel that cannot be read, or is damaged, is lost:
+//              its holder ends the transfer, and must not read it again.
 #pragma once
 
 #include <atomic>
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -39,19 +42,26 @@ class Parcel {
   explicit Parcel(Chunk bytes) : size_(bytes->size()), bytes_(std::move(bytes)) {}
 
   std::size_t size() const { return size_; }
+  bool is_on_disk() const { return bytes_ == nullptr; }
   Result<Chunk> read() const;
 
  private:
   friend class Spool;
   struct Segment {
     std::unique_ptr<File> target, source;  // the first is the writing thread's
-    std::uint64_t size = 0;                // the main worker's, like `source`
+    std::mutex reading;                    // guards the position of `source`
+    std::uint64_t size = 0;                // the main worker's
+  };
+  struct Place {
+    std::shared_ptr<Segment> segment;
+    std::uint64_t at = 0, checksum = 0;
+
+    Result<> read(std::string& bytes) const;  // as many as `bytes` has
   };
 
   const std::size_t size_;
   Chunk bytes_;  // null: they are in the segment
-  std::shared_ptr<Segment> segment_;
-  std::uint64_t at_ = 0;
+  Place place_;
 };
 using ParcelPtr = std::shared_ptr<Parcel>;
 
@@ -59,6 +69,7 @@ class Spool {
  public:
   // A good size for a parcel: reading it takes the main worker about 100 µs.
   static constexpr std::size_t kParcelBytes = 256UL * 1024;
+  static constexpr int kFreeShare = 20;  // one in so many bytes of the disk stays free
 
   explicit Spool(Node& node) : node_(node), disk_(node) {}
 
@@ -66,6 +77,9 @@ class Spool {
   ParcelPtr keep(std::string bytes);
   // The parcel goes to disk as soon as possible.
   ParcelPtr store(std::string bytes);
+  // Syncs those of the parcels that are on disk and reads them back, for a holder that is about to
+  // give up something for them. `done` runs on the main loop.
+  void verify(std::span<const ParcelPtr> parcels, std::move_only_function<void(Result<>)> done);
   // Whether the disk has dealt with nearly all that it was given. A holder that can wait makes more
   // parcels for the disk only then.
   bool has_caught_up() const;
@@ -90,6 +104,10 @@ class Spool {
   bool is_idle() const { return stored_.empty() && !is_short_; }
   std::uint64_t disk_bytes() const;
   std::uint64_t written_bytes() const { return written_bytes_; }  // since the start
+  // The size of a segment, which is the unit in which the disk is given back.
+  std::uint64_t segment_bytes() const;
+  void set_disk_size(std::uint64_t bytes) { disk_size_ = bytes; }
+  DiskThread& thread() { return disk_; }
 
  private:
   static constexpr std::size_t kBatchBytes = 1024UL * 1024;
@@ -111,7 +129,7 @@ class Spool {
   bool is_short_ = false, is_writing_ = false, is_last_open_ = false;
   std::string trouble_, loss_;
   Instant retry_at_{}, next_warning_{};
-  std::uint64_t losses_ = 0, written_bytes_ = 0, segments_made_ = 0;
+  std::uint64_t losses_ = 0, written_bytes_ = 0, segments_made_ = 0, disk_size_ = 0;
 };
 
 }  // namespace banyan::node

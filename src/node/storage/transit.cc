@@ -40,6 +40,7 @@ void Transit::on_turn() {
 
 void Transit::tick() {
   spool_.tick();
+  disk_.tick();
   review();
 }
 

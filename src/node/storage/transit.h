@@ -11,6 +11,7 @@
 // Threads      The main worker's; INFO reads alone on the node.
 #pragma once
 
+#include "node/storage/disk_account.h"
 #include "node/storage/spool.h"
 
 namespace banyan::node {
@@ -20,6 +21,7 @@ class Transit {
   explicit Transit(Node& node) : node_(node), spool_(node) {}
 
   Spool& spool() { return spool_; }
+  DiskAccount& disk() { return disk_; }
   // The part of the log beyond the backlog that is in memory because a replica needs it.
   void set_log_bytes(std::int64_t bytes) { log_bytes_ = bytes; }
   void on_turn();
@@ -40,6 +42,7 @@ class Transit {
 
   Node& node_;
   Spool spool_;
+  DiskAccount disk_{node_, spool_};
   std::int64_t log_bytes_ = 0;
   bool holds_writers_ = false;
   // What had been reached when the writers' wait last advanced.

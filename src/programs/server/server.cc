@@ -186,8 +186,7 @@ void Server::apply_limits() {
   limits_.normal_output = s.limits.normal_output;
   limits_.pubsub_output = s.limits.pubsub_output;
   limits_.idle_timeout = s.network.idle_timeout;
-  eviction_.on_settings();
-  lend_memory(eviction_.lendable(client_memory_.total(), 0));
+  apply_budget();
   shared_.string_bytes_max = static_cast<std::size_t>(s.limits.bulk_bytes);
   users_.set_channels_default(s.security.pubsub_default == config::PubsubDefault::all_channels);
   denials_.with_log(
@@ -221,17 +220,22 @@ void Server::apply_limits() {
   }
 }
 
-// Alone on the node. Clients get one half, and the scripts of all workers the other.
-void Server::lend_memory(std::int64_t bytes) {
-  lent_bytes_ = bytes;
+// Alone on the node.
+void Server::apply_budget() {
+  eviction_.on_settings();
+  lend_memory(eviction_.loans(client_memory_.total(), {}));
+}
+
+// Alone on the node.
+void Server::lend_memory(const Loans& loans) {
+  loans_ = loans;
   const std::int64_t for_clients = settings().memory.clients_max;
   limits_.clients_bytes =
-      client_memory_limit(for_clients != 0 ? for_clients : bytes / 2, eviction_.budget().limit);
+      client_memory_limit(for_clients != 0 ? for_clients : loans.clients, eviction_.budget().limit);
   client_memory_.set_limit(limits_.clients_bytes);
-  const std::size_t for_script =
-      static_cast<std::size_t>(bytes) / std::max<std::size_t>(workers_.size(), 2);
   for (const auto& worker : workers_)
-    worker->dispatcher().context().script_bytes_max = bytes == 0 ? SIZE_MAX : for_script;
+    worker->dispatcher().context().script_bytes_max =
+        loans.script == 0 ? SIZE_MAX : static_cast<std::size_t>(loans.script);
 }
 
 // Subscribers to keyspace events count as interested.
@@ -403,9 +407,10 @@ void Server::tick() {
   active_expiry_.tick(main_worker());
   eviction_.tick();
   transit_.tick();
-  if (const std::int64_t bytes = eviction_.lendable(client_memory_.total(), lent_bytes_);
-      bytes != lent_bytes_)
-    main_worker().dispatcher().change_alone([&] { lend_memory(bytes); });
+  if (settings().memory.is_automatic && eviction_.has_disk_changed())
+    follow_machine("The free room on the disk of 'dir'");
+  if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
+    main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
   sweep_tracking(main_worker());
   if (policy_.is_replica)

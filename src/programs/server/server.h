@@ -67,6 +67,8 @@ class Server final : public Node {
 
   // Makes what connections and dispatch read agree with the settings. Alone on the node.
   void apply_limits();
+  // The machine or the container has another size.
+  void set_machine_memory(std::uint64_t bytes);
   void pause_ticks(bool paused) override { ticks_paused_ = paused; }
   // Once, before start(): ends scripts that run for too long. `loop`: of a thread of its own.
   void watch_scripts(Loop& loop) { long_scripts_.start(loop); }
@@ -87,7 +89,9 @@ class Server final : public Node {
   void refuse(Stream& stream, Bytes why);
   bool is_protected_from(const Address& peer) const;
   void tick();
-  void lend_memory(std::int64_t bytes);
+  void apply_budget();
+  void follow_machine(Bytes change);
+  void lend_memory(const Loans& loans);
   void set_slow_thresholds();
   void set_key_events();
   void add_settings_hooks();  // server_settings.cc
@@ -145,7 +149,7 @@ class Server final : public Node {
   std::atomic<std::uint64_t> connected_ = 0;
   unsigned next_worker_ = 0;
   std::uint64_t ticks_ = 0;
-  std::int64_t lent_bytes_ = 0;  // see Eviction::lendable()
+  Loans loans_;
   TimerId tick_timer_ = TimerId::none;
 };
 

@@ -188,13 +188,33 @@ void Server::check_memory_limit() {
                    limit);
   if (const std::int64_t most = eviction_.budget().for_data();
       settings().memory.is_automatic && settings().memory.max_bytes == 0 && limit < most)
-    logger_.notice("The limit would be {} if 'dir' were on a disk of four times that size.",
+    logger_.notice("The limit would be {} if the disk of 'dir' had four times that much room.",
                    memory_text(most));
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
         "maxmemory is only {}, which is less than 1 MB. Check whether its value lacks a unit "
         "such as mb or gb.",
         counted(limit, "byte"));
+}
+
+void Server::set_machine_memory(std::uint64_t bytes) {
+  const Worker::Inside inside(main_worker());
+  const auto memory = static_cast<std::int64_t>(bytes);
+  if (memory == eviction_.machine().memory) return;
+  logger_.notice("The memory available to this process has changed from {} to {}.",
+                 memory_text(eviction_.machine().memory), memory_text(memory));
+  eviction_.set_machine_memory(memory);
+  follow_machine("The available memory");
+}
+
+void Server::follow_machine(Bytes change) {
+  const std::int64_t before = eviction_.budget().limit;
+  main_worker().dispatcher().change_alone([&] { apply_budget(); });
+  const std::int64_t limit = eviction_.budget().limit;
+  if (limit == before) return;
+  logger_.notice("{} has changed, so maxmemory-auto moves the memory limit from {} to {}.", change,
+                 memory_text(before), memory_text(limit));
+  eviction_.on_new_limit();
 }
 
 void Server::add_settings_hooks() {

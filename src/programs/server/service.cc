@@ -10,6 +10,7 @@
 #include "node/admin/info_sections.h"
 #include "node/clients/access.h"
 #include "node/clients/client_handlers.h"
+#include "os/allowance.h"
 #include "os/kernel_files.h"
 #include "os/process.h"
 
@@ -123,6 +124,7 @@ Result<> Service::on_phase(Phase phase) {
     case Phase::listening:
       write_pid_file();
       remove_leftovers();
+      follow_container();
       tell_supervisor("STATUS=Banyan is loading...\n");
       env_.main_loop().post([this] { ask_for_patience(); });  // when it knows whether it loads
       os::allow_huge_pages(true);                             // for loading: no client waits yet
@@ -289,6 +291,16 @@ void Service::prepare_report() {
       os::CrashReport::watch_thread();
       (*threads)[number] = os::thread_id();
     });
+}
+
+// The limit of a container can change at any time, and the kernel does not announce that.
+void Service::follow_container() {
+  env_.main_loop().call_after(1s, [this] {
+    env_.main_loop().offload(os::reread_memory_limit, [this] {
+      server_.set_machine_memory(os::allowed_memory_bytes());
+      follow_container();
+    });
+  });
 }
 
 void Service::start_watchdog() {

@@ -44,6 +44,7 @@ class Service {
   void set_memory_threads();
   void prepare_report();
   void start_watchdog();
+  void follow_container();
   std::string describe_running() const;
   std::size_t name_running(std::span<char> to) const;
 

@@ -1,0 +1,106 @@
+#include "node/storage/disk_account.h"
+
+#include <algorithm>
+
+#include "node/clients/worker.h"
+#include "node/storage/aof.h"
+#include "node/storage/eviction.h"
+#include "node/storage/snapshots.h"
+
+namespace banyan::node {
+namespace {
+
+constexpr Duration kMeasurementPeriod = 1s;
+
+std::int64_t bytes_of(Files& files, const std::string& path) {
+  const Result<std::unique_ptr<File>> file = files.open_read(path);
+  return file ? static_cast<std::int64_t>((*file)->size().value_or(0)) : 0;
+}
+
+}  // namespace
+
+void DiskAccount::on_settings() {
+  const config::Persistence& settings = node_.settings().persistence;
+  if (std::exchange(directory_, settings.directory) == settings.directory) return;
+  Files& files = node_.env().files();
+  snapshot_bytes_ = bytes_of(files, directory_ + '/' + settings.rdb_file);
+  aof_bytes_ = 0;
+  const std::string folder = directory_ + '/' + settings.aof_directory + '/';
+  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>()))
+    if (name.starts_with(settings.aof_file)) aof_bytes_ += bytes_of(files, folder + name);
+  ++changes_;
+  size_ = room_ = available_ = 0;
+  note(files.disk_space(directory_), {.finished_files = snapshot_bytes_ + aof_bytes_});
+}
+
+DiskAccount::Own DiskAccount::own() const {
+  return {.spool = static_cast<std::int64_t>(spool_.disk_bytes()),
+          .unfinished_file = node_.snapshots().file_bytes().value_or(0),
+          .finished_files = snapshot_bytes_ + aof_bytes_};
+}
+
+void DiskAccount::note(DiskSpace space, const Own& own) {
+  if (space.size == 0) return;
+  size_ = static_cast<std::int64_t>(space.size);
+  available_ = static_cast<std::int64_t>(space.free) + own.spool + own.unfinished_file;
+  room_ = std::clamp<std::int64_t>(available_ + own.finished_files, 1, size_);
+  spool_.set_disk_size(space.size);
+}
+
+// The spool's thread measures, so that the files which the spool has closed are gone by then.
+void DiskAccount::tick() {
+  const config::Settings& settings = node_.settings();
+  if (!settings.memory.is_automatic && settings.replication.backlog_disk_bytes == 0 &&
+      spool_.disk_bytes() == 0)
+    return;
+  const Instant now = node_.env().main_loop().now();
+  if (is_measuring_ || now < next_measurement_) return;
+  is_measuring_ = true;
+  next_measurement_ = now + kMeasurementPeriod;
+  if (node_.aof().is_complete())
+    aof_bytes_ = static_cast<std::int64_t>(node_.aof().figures().bytes);
+  const auto space = std::make_shared<DiskSpace>();
+  spool_.thread().offload([space, &files = node_.env().files(),
+                           directory = directory_] { *space = files.disk_space(directory); },
+                          [this, space, before = own(), changes = changes_] {
+                            const Worker::Inside inside(node_.main_worker());
+                            is_measuring_ = false;
+                            if (changes == changes_) note(*space, before);
+                          });
+}
+
+void DiskAccount::on_file_over(std::optional<std::int64_t> bytes, bool replaces_snapshot) {
+  has_tried_ = true;
+  has_failed_ = !bytes;
+  ++changes_;
+  next_measurement_ = Instant{};
+  if (!bytes) return;
+  last_file_bytes_ = *bytes;
+  data_at_last_file_ = node_.eviction().counted_bytes();
+  if (replaces_snapshot) available_ += std::exchange(snapshot_bytes_, *bytes) - *bytes;
+}
+
+std::int64_t DiskAccount::likely_file_bytes() const {
+  return last_file_bytes_ +
+         std::max<std::int64_t>(node_.eviction().counted_bytes() - data_at_last_file_, 0);
+}
+
+// New values may be harder to compress than those of the last file.
+std::int64_t DiskAccount::room_for_spool() const {
+  const config::Persistence& settings = node_.settings().persistence;
+  const std::int64_t usable = available_ - size_ / Spool::kFreeShare;
+  const std::int64_t file = std::max(likely_file_bytes(), node_.eviction().counted_bytes());
+  const bool is_expected = settings.append_only || !settings.save_points.empty() || has_tried_ ||
+                           node_.snapshots().file_bytes().has_value();
+  // Nothing is kept free for a file that nobody has asked for, and that would not fit anyway.
+  return is_expected || file <= available_ ? usable - file : usable;
+}
+
+std::int64_t DiskAccount::shortfall() const {
+  if (size_ == 0 || (!has_failed_ && !node_.snapshots().file_bytes())) return 0;
+  return std::max<std::int64_t>(likely_file_bytes() + own().spool - available_, 0);
+}
+
+bool DiskAccount::is_too_small() const { return has_failed_ && likely_file_bytes() > available_; }
+
+}  // namespace banyan::node
