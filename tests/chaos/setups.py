@@ -95,7 +95,7 @@ OPTIONS = [
             "active-defrag-threshold-lower 0")),
         # The ballast fits into this budget only once, and leaves little room for data in transit.
         Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
-               own_lines=("memory-budget 48mb",)),
+               own_lines=("memory-budget 72mb",)),
     ]),
     Table("backlog", [
         Option("default-backlog", weight=2),

@@ -179,6 +179,7 @@ def test_the_load_from_disk_outlasts_the_primary(nodes: Nodes):
 
 def test_a_snapshot_beyond_the_whole_budget_leaves_the_old_data(nodes: Nodes):
     primary, replica, _ = strangers(nodes)
+    primary.call("CONFIG", "SET", "memory-budget", 0)
     write(primary, tag="more:")
     digest = replica.call("DEBUG", "DIGEST")
     replica.call("REPLICAOF", primary.host, primary.port)

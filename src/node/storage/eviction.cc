@@ -211,7 +211,7 @@ Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
   const bool has_limit = budget_.limit != 0;
   const bool has_room =
       has_limit ? (!is_forbidden() && !has_failed_) || counted_bytes() < budget_.limit / 100 * 99
-                : budget_.spare(counted_bytes()) > 0;
+                : budget_.spare(counted_bytes()) > 0 && !guard_.is_short();
   if (has_room) admitted_at = now;
   if (has_room) return {};
   return fail(Errc::custom,

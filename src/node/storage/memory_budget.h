@@ -32,7 +32,7 @@ struct MemoryBudget {
   }
   // Whether a process with `data` bytes can exist at all, without any margin.
   bool can_hold(std::int64_t data) const {
-    return data + data / 32 + std::min(kProgramBytes / 2, total / 4) <= total;
+    return data + data / 32 + std::min(kProgramBytes * 3 / 4, total / 4) <= total;
   }
   // What data in transit may hold even if nothing is spare.
   std::int64_t transit_min() const { return std::max<std::int64_t>(total / 32, 2L * 1024 * 1024); }
