@@ -32,6 +32,7 @@ function(banyan_find name package)
 endfunction()
 
 banyan_find(xxhash libxxhash-dev xxhash.h)
+banyan_find(lz4 liblz4-dev lz4frame.h)
 banyan_find(zstd libzstd-dev zstd.h)
 banyan_find(pugixml libpugixml-dev pugixml.hpp)
 banyan_find(yaml-cpp libyaml-cpp-dev yaml-cpp/parser.h)

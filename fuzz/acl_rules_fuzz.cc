@@ -45,11 +45,18 @@ void run(Bytes input) {
   }
   const User user("bob", rights);
   const auto read = read_acl_file(user.line(), "users.acl", grammar);
-  CHECK(read && read->at("bob") == rights);
-  const config::RawLine line{.words = words_of("bob", rights), .file = {}};
-  const auto configured = read_configured({&line, 1}, grammar);
-  CHECK(configured && configured->at("bob") == rights);
+  CHECK(read && read->users.at("bob") == rights);
+  config::Security security;
+  security.users.push_back({.words = words_of("bob", rights), .file = {}});
+  const auto configured = read_configured(security, grammar);
+  CHECK(configured && configured->users.at("bob") == rights);
   check_command(user, registry, command);
+
+  Users users(registry);
+  Rights& role = users.edit_roles().emplace("staff", Rights(grammar)).first->second;
+  for (const std::string& rule : rules) (void)role.change_role({&rule, 1}, grammar);
+  const auto with_role = read_acl_file(users.lines().front(), "users.acl", grammar);
+  CHECK(with_role && with_role->roles.at("staff") == role);
 }
 
 }  // namespace

@@ -28,6 +28,7 @@ std::string take_part(Bytes& rest, char separator) {
 // ones.
 void forget_raw_lines(Settings& settings) {
   settings.security.users.clear();
+  settings.security.roles.clear();
   settings.sentinel.clear();
 }
 

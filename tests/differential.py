@@ -11,6 +11,9 @@ The reference is redis-server, or with --peer the current Redis or Valkey. Each 
 replica of our server, and has a replica of ours. After each round the replicas must hold what
 their primaries hold, and after some rounds they take a new snapshot and are compared again. With
 --twin, the same is done with another build of our own server, and the digests must be equal too.
+
+With the current Redis, the rounds take turns to stress one kind of input (THEMES), and their
+keyspace events and counters must agree too.
 """
 import argparse
 import os
@@ -19,6 +22,7 @@ import re
 import sys
 import time
 from dataclasses import dataclass, field
+from itertools import zip_longest
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent
@@ -53,6 +57,9 @@ PAYLOAD_ROUNDS = 8
 COPY_EVERY = 10    # rounds between two snapshots for the replicas
 BATCH = 100        # commands sent in one go
 FAILURES_MAX = 10  # different ones, before it gives up
+THEMES = ["nothing", "mistakes and missing keys", "the past", "extreme numbers", "a full memory"]
+COUNTERS = """local stats = redis.call('INFO', 'stats')
+return {stats:match('expired_keys:%d+'), stats:match('expired_subkeys:%d+')}"""
 END = b"$14\r\nend-of-a-batch\r\n"
 
 
@@ -94,16 +101,45 @@ class Pair:
         self.peer = peer
         self.ports = (ours, theirs)
         self.clients: list[Client] = []
+        self.listeners: list[Client] = []  # for keyspace events
         self.known: set[str] = set()  # kinds of differences that are reported already
 
     def begin(self, protocol: int) -> None:
         """New connections to empty servers."""
-        for client in self.clients:
+        for client in self.clients + self.listeners:
             client.close()
         self.clients = [Client(port, timeout_s=30) for port in self.ports]
         for client in self.clients:
             client.call("HELLO", protocol)
             client.call("FLUSHALL")
+        if self.peer != "redis":
+            return
+        for client in self.clients:
+            client.call("CONFIG", "SET", "maxmemory", 0, "notify-keyspace-events", "EA")
+            client.call("CONFIG", "RESETSTAT")
+        self.listeners = [Client(port, timeout_s=30) for port in self.ports]
+        for listener in self.listeners:
+            listener.call("PSUBSCRIBE", "__keyevent@*")
+
+    def compare_events(self, last: Sent) -> Difference | None:
+        """The first difference in the events of a key since begin()."""
+        heard: list[list[tuple[bytes, bytes]]] = []
+        for listener in self.listeners:
+            listener.send("PING")
+            events = []
+            while (message := listener.answer())[0] != b"pong":
+                events.append((message[3], message[2].partition(b":")[2]))
+            heard.append(sorted(events, key=lambda event: event[0]))
+        for key in sorted({key for events in heard for key, _ in events}):
+            ours, theirs = ([name for of, name in events if of == key] for events in heard)
+            for one, other in zip_longest(ours, theirs, fillvalue=b"none"):
+                if one == other:
+                    continue
+                if (kind := f"event: {one.decode()} {other.decode()}") in self.known:
+                    break
+                return Difference(last, Reply("$", b" ".join(ours)), Reply("$", b" ".join(theirs)),
+                                  kind)
+        return None
 
     def exchange(self, batch: list[Sent]) -> Difference | None:
         """The first difference in the replies, if there is one."""
@@ -187,6 +223,21 @@ def round_of(generator: Generator, count: int) -> list[Sent]:
     return stream
 
 
+def round_with_theme(generator: Generator, count: int, theme: str) -> list[Sent]:
+    if theme == "mistakes and missing keys":
+        generator.spoils = 0.4
+        return [sent for _ in range(0, count, 10)
+                for sent in (own("FLUSHALL"), *round_of(generator, 10))]
+    if theme == "a full memory":
+        return [*round_of(generator, count // 2), own("CONFIG", "SET", "maxmemory", "1"),
+                *round_of(generator, count // 2), own("CONFIG", "SET", "maxmemory", "0")]
+    if theme == "the past":
+        generator.past = 0.8
+    if theme == "extreme numbers":
+        generator.extremes = 0.3
+    return round_of(generator, count)
+
+
 def run_stream(pair: Pair, stream: list[Sent], protocol: int) -> tuple[int, Difference] | None:
     """The first difference and how many commands were sent up to it."""
     pair.begin(protocol)
@@ -196,7 +247,8 @@ def run_stream(pair: Pair, stream: list[Sent], protocol: int) -> tuple[int, Diff
             return next(at + i + 1 for i, sent in enumerate(batch) if sent is difference.sent), \
                 difference
         pair.forget()
-    return None
+    difference = pair.compare_events(stream[-1])
+    return (len(stream), difference) if difference else None
 
 
 def shrink(pair: Pair, stream: list[Sent], protocol: int) -> tuple[list[Sent], Difference]:
@@ -268,7 +320,12 @@ class Rig:
             generator = Generator(self.some_commands(seed), seed, self.payloads)
             if self.options.peer:
                 generator.avoids = PARTS_FROM[self.options.peer]
-            stream = round_of(generator, min(ROUND, self.options.commands - done))
+            count = min(ROUND, self.options.commands - done)
+            if self.options.peer == "redis":
+                stream = round_with_theme(generator, count, THEMES[seed % len(THEMES)])
+                stream.append(own("EVAL", COUNTERS, "0"))
+            else:
+                stream = round_of(generator, count)
             if self.options.peer != "valkey":  # whose encodings and digests are its own
                 stream += look_at(generator)
             protocol = 2 + seed % 2

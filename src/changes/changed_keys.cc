@@ -88,7 +88,7 @@ void KeyUse::find_inputs(const Command& command) {
     changed.resize(1);
   } else if (is_among(name, {"rename", "renamenx"})) {
     inputs.resize(1);
-  } else if (is_among(name, {"lmove", "rpoplpush", "smove"})) {
+  } else if (is_among(name, {"lmove", "lmovem", "rpoplpush", "smove"})) {
     extended = inputs.back();
     inputs.resize(1);
   }

@@ -139,9 +139,10 @@ std::optional<std::vector<Bytes>> narrowed_form(Words words, const KeyUse& use,
   if (is_one_of(use.name, {"rename", "renamenx", "move"})) return Narrowed{"DEL", words[1]};
   if (use.name == "smove") return Narrowed{"SREM", words[1], words[3]};
   if (use.name == "rpoplpush") return Narrowed{"RPOP", words[1]};
-  if (use.name == "lmove")
-    return Narrowed{is_one_of(words[3], {"LEFT"}) ? "LPOP" : "RPOP", words[1]};
-  return std::nullopt;
+  if (use.name != "lmove" && use.name != "lmovem") return std::nullopt;
+  Narrowed pop = {is_one_of(words[3], {"LEFT"}) ? "LPOP" : "RPOP", words[1]};
+  if (words.size() > 6) pop.push_back(words[6]);  // after COUNT or EXACTLY
+  return pop;
 }
 
 }  // namespace banyan::changes

@@ -163,6 +163,7 @@ bool is_container(Bytes name) {
 
 std::size_t find_timeout(const CommandFacts& facts, std::span<const Bytes> words) {
   if (!facts.blocks || !has_right_arity(facts, words.size())) return 0;
+  if (facts.name == "blmovem") return 5;  // options follow it
   if (facts.keyword.empty())
     return facts.first_key == 0 ? 0 : facts.count_at != 0 ? 1 : words.size() - 1;
   std::size_t found = 0;  // XREAD uses the last BLOCK option

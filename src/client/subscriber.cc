@@ -134,11 +134,12 @@ void Subscriber::on_push(Link&, const resp::Value& value) {
   // PING was sent when no subscription was unconfirmed, so the first error is its reply.
   const bool is_pong = items.empty() || items[0].text == "pong";
   if (is_pong && std::exchange(is_pinged_, false)) return;
-  if (value.is_error()) {  // the user lacks permission, or the slot has moved
+  if (value.is_error()) {  // the user lacks permission, memory is full, or the slot has moved
     error_ = value.text;
     if (error_.starts_with("MOVED "))  // "MOVED 3999 127.0.0.1:6381"
       moved_to_ = parse_endpoint(Bytes(error_).substr(error_.rfind(' ') + 1), address_);
-    if (!on_refused_ || !error_.starts_with("NOPERM") || unconfirmed_.empty()) return reconnect();
+    const bool is_refused = error_.starts_with("NOPERM") || error_.starts_with("OOM");
+    if (!on_refused_ || !is_refused || unconfirmed_.empty()) return reconnect();
     const Channel refused = unconfirmed_.front();
     channels_.erase(refused);
     on_refused_(refused, error_);

@@ -29,7 +29,8 @@ struct SessionState {
   virtual ~SessionState() = default;
 };
 
-struct Found;  // commands/registry.h
+struct Found;     // commands/registry.h
+class Fieldsets;  // commands/fieldsets.h
 
 // The user that a client is logged in as (users/user.h), as handlers ask it. Changes only while a
 // worker is alone on the node.
@@ -85,6 +86,7 @@ struct Session {
   std::string library_name = {};
   std::string library_version = {};
   Instant created{};
+  std::shared_ptr<Fieldsets> fieldsets = {};  // null until HIMPORT PREPARE
 };
 
 }  // namespace banyan::commands

@@ -44,6 +44,8 @@ enum class RdbFormat : std::uint8_t {
   redis_7,    // Redis 7.0, or 7.4 if fields expire
   valkey,     // any Valkey, or Valkey 9 if fields expire
 };
+// Valkey names a method. Banyan uses its own for every value but `no`.
+enum class Compression : std::uint8_t { no, yes, lzf, lz4, zstd };
 enum class AckMode : std::uint8_t { async, quorum };
 enum class DisklessLoad : std::uint8_t { disabled, on_empty_db, swapdb };
 enum class PropagationErrors : std::uint8_t { ignore, panic, panic_on_replicas, skip };

@@ -191,9 +191,9 @@ void ConfigReader::enter_directory(std::string& directory) {
 Result<> ConfigReader::run_other(const std::string& name, const std::vector<std::string>& words,
                                  const Place& place) {
   const RawLine raw{.words = words, .file = place.name, .line = place.line};
-  if (name == "user" && !words.empty()) {
+  if ((name == "user" || name == "role") && !words.empty()) {
     if (std::ranges::find(words, "#") != words.end()) return fail("'#' is not a valid ACL rule");
-    into_.security.users.push_back(raw);
+    (name == "user" ? into_.security.users : into_.security.roles).push_back(raw);
     return {};
   }
   if (name == "rename-command" && words.size() == 2) {

@@ -20,7 +20,7 @@ std::optional<std::string> key_of(const std::vector<std::string>& words) {
   if (const Setting* setting = find_setting(words.front())) return std::string(setting->name);
   const std::string name = lower(words.front());
   if (name == "sentinel" && words.size() > 1) return name + ' ' + lower(words[1]);
-  for (const Bytes known : {"include", "rename-command", "user", "loadmodule", "sentinel"})
+  for (const Bytes known : {"include", "rename-command", "role", "user", "loadmodule", "sentinel"})
     if (name == known) return name;
   return std::nullopt;
 }
@@ -81,7 +81,7 @@ class Rewriter {
   const RewriteOptions options_;
   std::vector<std::optional<std::string>> lines_;             // nullopt: removed
   std::map<std::string, std::vector<std::size_t>> lines_of_;  // key → lines not yet used again
-  std::set<std::string> included_users_;                      // names
+  std::set<std::string> included_users_, included_roles_;     // names
   std::set<std::vector<std::string>> included_sentinel_;      // words
   bool has_signature_ = false;
 };
@@ -161,18 +161,24 @@ void Rewriter::read_included() {
     return;
   for (const RawLine& user : read.security.users)
     if (user.file != path_) included_users_.insert(user.words.front());
+  for (const RawLine& role : read.security.roles)
+    if (role.file != path_) included_roles_.insert(role.words.front());
   for (const RawLine& raw : read.sentinel)
     if (raw.file != path_) included_sentinel_.insert(raw.words);
 }
 
 // With an aclfile the users live there, and lines here would be refused at the next start.
 Result<> Rewriter::write_users() {
-  std::vector<std::vector<std::string>> wanted;
-  if (settings_.security.acl_file.empty()) {
-    for (const RawLine& user : settings_.security.users)
-      if (!included_users_.contains(user.words.front())) wanted.push_back(user.words);
-  }
-  return write_raw("user", "user", wanted);
+  const auto write = [&](const std::string& name, const std::vector<RawLine>& lines,
+                         const std::set<std::string>& included) {
+    std::vector<std::vector<std::string>> wanted;
+    for (const RawLine& line : lines)
+      if (settings_.security.acl_file.empty() && !included.contains(line.words.front()))
+        wanted.push_back(line.words);
+    return write_raw(name, name, wanted);
+  };
+  TRY_DO(write("role", settings_.security.roles, included_roles_));
+  return write("user", settings_.security.users, included_users_);
 }
 
 Result<> Rewriter::write_sentinel() {

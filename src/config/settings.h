@@ -63,7 +63,7 @@ struct Replication {
   DisklessLoad diskless_load = DisklessLoad::disabled;
   bool dual_channel = false;
   std::int64_t backlog_bytes = 1024 * 1024, backlog_disk_bytes = 0;
-  bool compression = false;
+  Compression compression = Compression::no;
   std::chrono::seconds backlog_ttl{3600};                         // 0 = keep for ever
   std::int64_t dropped_writes_bytes_max = std::int64_t{1} << 30;  // 0 = save none
   std::int64_t min_replicas_to_write = 0;
@@ -129,7 +129,7 @@ struct Security {
   Allowed protected_configs = Allowed::no, debug_command = Allowed::no,
           module_command = Allowed::no;
   SanitizePayload sanitize_payload = SanitizePayload::no;
-  std::vector<RawLine> users;
+  std::vector<RawLine> users, roles;
   std::vector<RenamedCommand> renamed_commands;
   friend bool operator==(const Security&, const Security&) = default;
 };

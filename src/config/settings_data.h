@@ -22,7 +22,8 @@ struct Persistence {
   std::string directory = "./";  // the owner stores the absolute path after changing to it
   std::string rdb_file = "dump.rdb";
   std::vector<SavePoint> save_points = {{3600, 1}, {300, 100}, {60, 10000}};
-  bool rdb_compression = true, rdb_checksum = true, rdb_delete_sync_files = false;
+  Compression rdb_compression = Compression::yes;
+  bool rdb_checksum = true, rdb_delete_sync_files = false;
   RdbFormat rdb_format = RdbFormat::automatic;
   bool rdb_incremental_fsync = true;
   bool stop_writes_on_save_error = true;

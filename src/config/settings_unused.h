@@ -1,5 +1,5 @@
-// The settings of Redis 8 and Valkey 9 that are accepted, so that their files start a server, but
-// have no effect.
+// The settings of Redis 8 and Valkey 9 that have no effect. They are accepted, so that the files of
+// these products start a server, unless ignoring them would do harm.
 //
 // Threads   None; values. The initialisers are the defaults.
 #pragma once
@@ -44,6 +44,30 @@ struct Unused {
   std::int64_t min_io_threads_avoid_copy_reply = 7;
   std::int64_t min_string_size_avoid_copy_reply = 16384;
   std::int64_t min_string_size_avoid_copy_reply_threaded = 65536;
+  // Redis 8.10 and Valkey 9.2.
+  std::int64_t hash_min_template_entries = 0;
+  std::int64_t hash_max_template_entries = 0;
+  std::int64_t hash_rdb_load_min_template_entries = 0;
+  std::int64_t hash_rdb_load_max_template_entries = 0;
+  std::int64_t hash_rdb_load_template_disassembly_threshold = 0;
+  std::string backupdirname = "backupdir";
+  std::int64_t backup_sealed_ttl = 0;
+  std::int64_t repl_compression_max_latency = 100;
+  bool forkless_infrastructure_enabled = false;
+  std::string forkless_policy = "require-fork";
+  std::int64_t hotkeys_top_k = 0;
+  std::int64_t hotkeys_sampling_percentage = 1;
+  std::int64_t hotkeys_window_seconds = 1;
+  std::int64_t priority_preemptive_poll_interval_us = 2000;
+  std::string priority_subnets;
+  std::int64_t maxclients_reserved = 0;
+  bool repl_throttling_enabled = false;
+  std::int64_t maxmemory_scripts = 0;
+  std::int64_t cluster_replica_priority = 0;
+  std::string preload_file;
+  std::string tls_alt_cert_file;
+  std::string tls_alt_key_file;
+  std::string tls_alt_key_file_pass;
   friend bool operator==(const Unused&, const Unused&) = default;
 };
 

@@ -15,6 +15,8 @@ constexpr ChoiceName kEndpoints[] = {
 
 constexpr ChoiceName kSlotMeasures[] = {{"no", 0}, {"yes", 8}, {"cpu", 1}, {"net", 2}, {"mem", 4}};
 
+constexpr ChoiceName kNoFailover[] = {{"yes", 1}, {"no", 0}, {"if-empty", 0}};
+
 constexpr Setting kTable[] = {
     {.name = "cluster-enabled",
      .kind = boolean<In<&Cluster::enabled>>(),
@@ -95,9 +97,10 @@ constexpr Setting kTable[] = {
                 "keeps at least this many replicas."},
     {.name = "cluster-replica-no-failover",
      .aliases = {{{"cluster-slave-no-failover"}}},
-     .kind = boolean<In<&Cluster::replica_no_failover>>(),
+     .kind = choice<In<&Cluster::replica_no_failover>>(kNoFailover),
      .summary = "Prevents a replica from starting a failover automatically. CLUSTER FAILOVER still "
-                "works."},
+                "works. Valkey's `if-empty` means `no`, because a replica without its primary's "
+                "data never starts one."},
     {.name = "cluster-allow-replica-migration",
      .kind = boolean<In<&Cluster::replica_migration>>(),
      .summary = "Lets replicas move automatically to primaries that have no replicas."},

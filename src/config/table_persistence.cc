@@ -14,6 +14,12 @@ constexpr ChoiceName kFsync[] = {
     {"no", int(FsyncPolicy::never)},
 };
 
+constexpr ChoiceName kRdbCompressions[] = {
+    {"yes", int(Compression::yes)},   {"no", int(Compression::no)},
+    {"lzf", int(Compression::lzf)},   {"lz4", int(Compression::lz4)},
+    {"zstd", int(Compression::zstd)},
+};
+
 constexpr ChoiceName kRdbFormats[] = {
     {"auto", int(RdbFormat::automatic)},
     {"redis-7", int(RdbFormat::redis_7)},
@@ -36,8 +42,9 @@ constexpr Setting kTable[] = {
      .summary = "Saves a snapshot when the given number of seconds has passed and there have been "
                 "at least the given number of writes; `\"\"` disables automatic snapshots."},
     {.name = "rdbcompression",
-     .kind = boolean<In<&Persistence::rdb_compression>>(),
-     .summary = "Compresses long strings in snapshots."},
+     .kind = choice<In<&Persistence::rdb_compression>>(kRdbCompressions),
+     .summary = "Compresses long strings in snapshots with LZF, unless the value is `no`. Banyan "
+                "reads the files that Valkey compresses whole, but does not write them."},
     {.name = "rdbchecksum",
      .kind = boolean<In<&Persistence::rdb_checksum>>(),
      .flags = Flag::immutable,

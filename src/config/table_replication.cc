@@ -1,3 +1,4 @@
+#include "base/number.h"
 #include "config/specials.h"
 #include "config/table.h"
 
@@ -25,6 +26,29 @@ constexpr ChoiceName kPropagationErrors[] = {
     {"panic-on-replicas", int(PropagationErrors::panic_on_replicas)},
     {"skip", int(PropagationErrors::skip)},
 };
+
+constexpr ChoiceName kLinkCompressions[] = {
+    {"no", int(Compression::no)},
+    {"yes", int(Compression::yes)},
+    {"lz4", int(Compression::lz4)},
+    {"zstd", int(Compression::zstd)},
+};
+constexpr Setting kNamedCompression = {
+    .name = "repl-compression", .kind = choice<In<&Replication::compression>>(kLinkCompressions)};
+
+// Some builds of Redis 8.10 take a level instead, where 0 means none.
+Result<> assign_link_compression(Settings& settings, Words words, LoadState* state) {
+  const auto level = parse_unsigned(words[0]);
+  if (!level) return assign(kNamedCompression, settings, words, state);
+  settings.replication.compression = *level == 0 ? Compression::no : Compression::yes;
+  return {};
+}
+
+constexpr Special kLinkCompression = {
+    .assign = assign_link_compression,
+    .text = [](const Settings& s) { return to_text(kNamedCompression, s); },
+    .lines = [](const Settings& s, std::string_view) { return to_lines(kNamedCompression, s); },
+    .values = "`no`, `yes`, `lz4`, `zstd`"};
 
 constexpr Setting kTable[] = {
     {.name = "replicaof",
@@ -139,9 +163,11 @@ constexpr Setting kTable[] = {
      .summary = "Bytes of older writes that continue the backlog in temporary files in `dir`. They "
                 "do not survive a restart."},
     {.name = "repl-compression",
-     .kind = boolean<In<&Replication::compression>>(),
-     .summary = "Makes this server, while it is a replica, ask its primary to compress the "
-                "snapshot and the stream with Zstandard. Other products ignore the request."},
+     .kind = kLinkCompression,
+     .summary =
+         "Makes this server, while it is a replica, ask its primary to compress the "
+         "snapshot and the stream, unless the value is `no`. The method is always Zstandard, "
+         "and other products do not compress for Banyan."},
     {.name = "repl-backlog-ttl",
      .kind = integer<In<&Replication::backlog_ttl>>(0, kIntMax),
      .extreme = {1, 10},

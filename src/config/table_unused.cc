@@ -1,4 +1,7 @@
 // The settings of Redis 8 and Valkey 9 that have no effect.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "config/table.h"
 
 namespace banyan::config {
@@ -20,6 +23,31 @@ consteval Setting hidden(std::string_view name, Kind kind, std::string_view summ
   return setting;
 }
 
+consteval Setting refused(std::string_view name, Kind kind, std::string_view summary,
+                          Flag flags = Flag::none) {
+  return {
+      .name = name, .kind = kind, .flags = flags, .effect = Effect::refused, .summary = summary};
+}
+
+// The subnets may be one word or several.
+constexpr Setting kQuotedSubnets = {.name = "priority-subnets",
+                                    .kind = optional_text<InUnused<&Unused::priority_subnets>>()};
+constexpr Special kSubnets = {
+    .assign = [](Settings& s, Words words, LoadState*) -> Result<> {
+      s.unused.priority_subnets = fmt::format("{}", fmt::join(words, " "));
+      return {};
+    },
+    .text = [](const Settings& s) { return s.unused.priority_subnets; },
+    .lines = [](const Settings& s, std::string_view) { return to_lines(kQuotedSubnets, s); },
+    .values = "subnets"};
+
+constexpr std::string_view kNoTemplates = "No effect: each hash stores its own field names.";
+constexpr std::string_view kNoBackup =
+    "No effect: Banyan has no command BACKUP. Use banyan-backup.";
+constexpr std::string_view kNoFork = "No effect: snapshots never need a fork.";
+constexpr std::string_view kNoSampler = "No effect: HOTKEYS START chooses what is sampled.";
+constexpr std::string_view kNoPriority = "No effect: all connections have the same priority.";
+constexpr std::string_view kOneCertificate = "Not supported: a server has one certificate.";
 constexpr std::string_view kNoCopies = "No effect: large values are never copied into replies.";
 
 constexpr Setting kUnusedTable[] = {
@@ -113,6 +141,62 @@ constexpr Setting kUnusedTable[] = {
            integer<InUnused<&Unused::min_string_size_avoid_copy_reply_threaded>>(0, kInt64Max,
                                                                                  Notation::memory),
            kNoCopies),
+    // Redis 8.10 and Valkey 9.2.
+    unused("hash-min-template-entries",
+           integer<InUnused<&Unused::hash_min_template_entries>>(0, kInt64Max), kNoTemplates),
+    unused("hash-max-template-entries",
+           integer<InUnused<&Unused::hash_max_template_entries>>(0, kInt64Max), kNoTemplates),
+    unused("hash-rdb-load-min-template-entries",
+           integer<InUnused<&Unused::hash_rdb_load_min_template_entries>>(0, kInt64Max),
+           kNoTemplates),
+    unused("hash-rdb-load-max-template-entries",
+           integer<InUnused<&Unused::hash_rdb_load_max_template_entries>>(0, kInt64Max),
+           kNoTemplates),
+    unused("hash-rdb-load-template-disassembly-threshold",
+           integer<InUnused<&Unused::hash_rdb_load_template_disassembly_threshold>>(0, kInt64Max),
+           kNoTemplates),
+    unused("backupdirname", text<InUnused<&Unused::backupdirname>>(), kNoBackup),
+    unused("backup-sealed-ttl", integer<InUnused<&Unused::backup_sealed_ttl>>(0, kInt64Max),
+           kNoBackup),
+    unused("repl-compression-max-latency",
+           integer<InUnused<&Unused::repl_compression_max_latency>>(0, kInt64Max),
+           "No effect: compression never delays the stream."),
+    unused("forkless-infrastructure-enabled",
+           boolean<InUnused<&Unused::forkless_infrastructure_enabled>>(), kNoFork),
+    unused("forkless-policy", text<InUnused<&Unused::forkless_policy>>(), kNoFork),
+    unused("hotkeys-top-k", integer<InUnused<&Unused::hotkeys_top_k>>(0, kInt64Max), kNoSampler),
+    unused("hotkeys-sampling-percentage",
+           integer<InUnused<&Unused::hotkeys_sampling_percentage>>(0, kInt64Max), kNoSampler),
+    unused("hotkeys-window-seconds",
+           integer<InUnused<&Unused::hotkeys_window_seconds>>(0, kInt64Max), kNoSampler),
+    unused("priority-preemptive-poll-interval-us",
+           integer<InUnused<&Unused::priority_preemptive_poll_interval_us>>(0, kInt64Max),
+           kNoPriority),
+    {.name = "priority-subnets",
+     .kind = kSubnets,
+     .flags = Flag::several_words,
+     .effect = Effect::none,
+     .summary = kNoPriority},
+    unused("maxclients-reserved", integer<InUnused<&Unused::maxclients_reserved>>(0, kInt64Max),
+           kNoPriority),
+    unused("repl-throttling-enabled", boolean<InUnused<&Unused::repl_throttling_enabled>>(),
+           "No effect: see `repl-backlog-disk-size` and `primary-max-lag`."),
+    unused(
+        "maxmemory-scripts",
+        integer<InUnused<&Unused::maxmemory_scripts>>(-100, kInt64Max, Notation::memory_or_percent),
+        "No effect: the cache of scripts is not limited by its size in bytes."),
+    unused("cluster-replica-priority",
+           integer<InUnused<&Unused::cluster_replica_priority>>(0, kInt64Max),
+           "No effect: see `replica-priority`."),
+    refused("preload-file", optional_text<InUnused<&Unused::preload_file>>(),
+            "Not supported: a server loads only its own files. Put the file into `dir` under the "
+            "name in `dbfilename`."),
+    refused("tls-alt-cert-file", optional_text<InUnused<&Unused::tls_alt_cert_file>>(),
+            kOneCertificate),
+    refused("tls-alt-key-file", optional_text<InUnused<&Unused::tls_alt_key_file>>(),
+            kOneCertificate),
+    refused("tls-alt-key-file-pass", optional_text<InUnused<&Unused::tls_alt_key_file_pass>>(),
+            kOneCertificate, Flag::sensitive),
 };
 static_assert(valid(kUnusedTable));
 

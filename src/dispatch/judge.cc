@@ -36,6 +36,11 @@ Routes::Question Judge::question_of(const Session& session, const Request& reque
   return question;
 }
 
+// Sentinels must find each other through a server whose memory is full.
+static bool is_for_sentinels(std::span<const Bytes> subscription) {
+  return subscription.size() == 2 && subscription[1] == "__sentinel__:hello";
+}
+
 // service.cc repeats the checks that are the same for all clients.
 Result<Verdict> Judge::judge(Session& session, const Request& request) {
   if (session.close_asap) return Verdict::gone;
@@ -69,6 +74,8 @@ Result<Verdict> Judge::judge(Session& session, const Request& request) {
   const bool is_queued = in_transaction && !has(spec.flags, Flag::not_queued);
   Flag flags = spec.flags;
   if (in_transaction && has(flags, Flag::runs_queue)) flags = flags | state->transaction.any;
+  if (has(flags, Flag::changes_subscriptions) && is_for_sentinels(batch_.words(request)))
+    flags = flags & ~Flag::deny_oom;
   TRY_DO(judge_memory(session, flags, is_queued));
   if (is_queued) return Verdict::queued;
   if (state != nullptr && state->guard != nullptr && is_guarded(*state, spec))

@@ -242,6 +242,7 @@ Result<> Scripts::run(Call& call) {
   if (shared_.routes.is_on() && !call.keys.empty()) running_->slot = call.key().table;
   session.last_command = call.spec.name;  // shown for the client in the meantime
   const unsigned database = session.database;
+  auto fieldsets = std::exchange(session.fieldsets, nullptr);  // a script has its own
   const bool may_wait = std::exchange(context.may_wait, false);
   context.in_script = true;
   const std::span<BlobPtr> apart = std::exchange(context.apart, {});
@@ -268,6 +269,7 @@ Result<> Scripts::run(Call& call) {
   context.in_script = false;
   context.apart = apart;
   session.database = database;
+  session.fieldsets = std::move(fieldsets);
   running_.reset();
   runner_.count_from(began);
   if (must_restart_) return {};

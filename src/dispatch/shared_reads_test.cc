@@ -39,8 +39,9 @@ TEST(SharedReads, are_what_these_commands_do) {
     for (const commands::CommandSpec& spec : family)
       if (has(spec.flags, commands::Flag::shares_keys)) names.insert(spec.name);
   const std::set<std::string_view> reviewed{
-      "exists",  "keys",   "mget",  "pfcount", "randomkey", "sdiff",      "sinter", "sintercard",
-      "sort_ro", "sunion", "touch", "zdiff",   "zinter",    "zintercard", "zunion"};
+      "exists",    "keys",       "mget",   "pfcount",    "randomkey", "sdiff",
+      "sdiffcard", "sunioncard", "sinter", "sintercard", "sort_ro",   "sunion",
+      "touch",     "zdiff",      "zinter", "zintercard", "zunion"};
   EXPECT_EQ(names, reviewed) << "read the command: what does it change that it reads?";
 }
 

@@ -1,6 +1,7 @@
 #include "users/rights.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/check.h"
 #include "config/words.h"
@@ -11,6 +12,12 @@ namespace {
 
 bool is_hash(Bytes text) {
   return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == Bytes::npos;
+}
+
+constexpr Bytes kRolePrefix = "role=";
+
+bool names_roles(Bytes rule) {
+  return equals_ignoring_case(rule.substr(0, kRolePrefix.size()), kRolePrefix);
 }
 
 }  // namespace
@@ -49,9 +56,70 @@ Result<> Rights::change(std::span<const std::string> rules, const Grammar& gramm
   return {};
 }
 
+Result<> Rights::change_role(std::span<const std::string> rules, const Grammar& grammar) {
+  TRY(const std::vector<std::string> merged, merge(rules));
+  Rights changed = *this;
+  for (const std::string& rule : merged) {
+    Result<> result = check_role_rule(rule);
+    if (result) result = changed.change_one(rule, grammar);
+    if (!result)
+      return fail(
+          fmt::format("Error in ACL SETROLE modifier '{}': {}", rule, result.error().text()));
+  }
+  *this = std::move(changed);
+  return {};
+}
+
+Result<> Rights::check_role_rule(Bytes rule) {
+  constexpr Bytes kForUsers[] = {
+      "on",    "off",        "nopass",           "resetpass",
+      "reset", "resetroles", "sanitize-payload", "skip-sanitize-payload"};
+  const auto is = [&](Bytes name) { return equals_ignoring_case(rule, name); };
+  if (std::ranges::none_of(kForUsers, is) && rule.find_first_of("><#!") != 0 && !names_roles(rule))
+    return {};
+  return fail("A role has permissions only, and no passwords, flags or roles");
+}
+
+Result<> Rights::check_role_name(Bytes name) {
+  if (name.empty()) return fail("Role names can't be empty");
+  if (std::ranges::any_of(name, [](char c) { return c <= ' ' || c > '~'; }))
+    return fail("Role names may have only printable ASCII characters, and no spaces");
+  if (name.find_first_of(",\"'\\") != Bytes::npos)
+    return fail("Role names can't contain commas, quotes or backslashes");
+  return {};
+}
+
+void Rights::follow_roles(const Grammar& grammar) {
+  selectors_.erase(selectors_.end() - static_cast<std::ptrdiff_t>(inherited_), selectors_.end());
+  const std::size_t own = selectors_.size();
+  for (const std::string& name : roles_) {
+    CHECK(grammar.roles != nullptr && grammar.roles->contains(name));
+    const std::span<const Selector> added = grammar.roles->at(name).selectors();
+    selectors_.insert(selectors_.end(), added.begin(), added.end());
+  }
+  inherited_ = selectors_.size() - own;
+}
+
+// The list replaces the roles that the user had.
+Result<> Rights::set_roles(Bytes list, const Grammar& grammar) {
+  std::vector<std::string> names;
+  for (std::size_t at = 0; at <= list.size();) {
+    const Bytes name = list.substr(at, list.find(',', at) - at);
+    at += name.size() + 1;
+    if (name.empty()) return fail("Syntax error");
+    if (grammar.roles == nullptr || !grammar.roles->contains(name))
+      return fail("The role does not exist");
+    if (std::ranges::find(names, name) == names.end()) names.emplace_back(name);
+  }
+  roles_ = std::move(names);
+  follow_roles(grammar);
+  return {};
+}
+
 Result<> Rights::change_one(Bytes rule, const Grammar& grammar) {
   if (rule.empty() || change_switch(rule, grammar)) return {};
   if (rule.find_first_of("><#!") == 0) return change_password(rule);
+  if (names_roles(rule)) return set_roles(rule.substr(kRolePrefix.size()), grammar);
   if (rule.starts_with('(') && rule.ends_with(')'))
     return add_selector(rule.substr(1, rule.size() - 2), grammar);
   return selectors_.front().change(rule, grammar);
@@ -68,7 +136,10 @@ bool Rights::change_switch(Bytes rule, const Grammar& grammar) {
   } else if (is("sanitize-payload") || is("skip-sanitize-payload")) {
     skips_sanitizing_ = is("skip-sanitize-payload");
   } else if (is("clearselectors")) {
-    selectors_.erase(selectors_.begin() + 1, selectors_.end());
+    selectors_.erase(selectors_.begin() + 1, selectors_.begin() + std::ssize(own_selectors()));
+  } else if (is("resetroles")) {
+    roles_.clear();
+    follow_roles(grammar);
   } else if (is("reset")) {
     *this = Rights(grammar);
   } else {
@@ -104,7 +175,7 @@ Result<> Rights::add_selector(Bytes rules, const Grammar& grammar) {
   if (!words) return fail("Syntax error");
   Selector added(grammar);
   for (const std::string& word : *words) TRY_DO(added.change(word, grammar));
-  selectors_.push_back(std::move(added));
+  selectors_.insert(selectors_.begin() + std::ssize(own_selectors()), std::move(added));
   return {};
 }
 
@@ -167,8 +238,14 @@ std::string Rights::describe() const {
   std::string text;
   for (const std::string_view flag : flags()) text.append(flag) += ' ';
   for (const std::string& hash : passwords_) text += '#' + hash + ' ';
-  text += selectors_.front().describe(false);
-  for (const Selector& selector : std::span(selectors_).subspan(1))
+  text += describe_selectors();
+  if (!roles_.empty()) text += fmt::format(" {}{}", kRolePrefix, fmt::join(roles_, ","));
+  return text;
+}
+
+std::string Rights::describe_selectors() const {
+  std::string text = selectors_.front().describe(false);
+  for (const Selector& selector : own_selectors().subspan(1))
     text += " (" + selector.describe(true) + ')';
   return text;
 }

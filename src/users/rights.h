@@ -2,7 +2,8 @@
 // SETUSER, of an ACL file and of `user` lines.
 //
 // Vocabulary   The *root* selector has the permissions that are written outside of parentheses.
-//              Each "(...)" adds another selector.
+//              Each "(...)" adds another selector. A *role* is a named Rights that has only
+//              selectors. A user with `role=a,b` has copies of theirs after its own.
 // Invariants   describe() returns rules that recreate these Rights, even when its text is split at
 //              blanks. Passwords are stored only as their SHA-256.
 // Threads      None; a value.
@@ -22,6 +23,13 @@ class Rights {
 
   // Applies the rules in order. A selector may be spread over several words.
   Result<> change(std::span<const std::string> rules, const Grammar& grammar);
+
+  // The same for a role, which refuses the rules about logins and roles.
+  Result<> change_role(std::span<const std::string> rules, const Grammar& grammar);
+  static Result<> check_role_rule(Bytes rule);
+  static Result<> check_role_name(Bytes name);
+  // Copies the selectors of this user's roles again, after one of them has changed.
+  void follow_roles(const Grammar& grammar);
 
   // Joins the words that belong to one selector, so that "(+get", "~a)" becomes "(+get ~a)".
   static Result<std::vector<std::string>> merge(std::span<const std::string> rules);
@@ -61,20 +69,29 @@ class Rights {
   std::vector<std::string_view> flags() const;
   const std::vector<std::string>& password_hashes() const { return passwords_; }
   std::span<const Selector> selectors() const { return selectors_; }  // the root first
+  std::span<const Selector> own_selectors() const {
+    return selectors().first(selectors_.size() - inherited_);
+  }
+  const std::vector<std::string>& roles() const { return roles_; }
+  bool has_role(Bytes name) const { return std::ranges::find(roles_, name) != roles_.end(); }
   std::string describe() const;
+  std::string describe_selectors() const;  // all that a role has
 
   friend bool operator==(const Rights&, const Rights&) = default;
 
  private:
   bool change_switch(Bytes rule, const Grammar& grammar);
   Result<> change_password(Bytes rule);
+  Result<> set_roles(Bytes list, const Grammar& grammar);
   Result<> add_selector(Bytes rules, const Grammar& grammar);
 
   bool is_on_ = false;
   bool takes_any_password_ = false;
   bool skips_sanitizing_ = false;  // only reported, since payloads are always checked
   std::vector<std::string> passwords_;
+  std::vector<std::string> roles_;
   std::vector<Selector> selectors_;
+  std::size_t inherited_ = 0;  // so many selectors at the end come from roles
 };
 
 }  // namespace banyan::users

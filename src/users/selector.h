@@ -23,10 +23,14 @@
 
 namespace banyan::users {
 
+class Rights;
+using RightsByName = std::map<std::string, Rights, std::less<>>;
+
 // The context that is needed to interpret rules.
 struct Grammar {
   const commands::Registry& registry;
-  bool all_channels = false;  // acl-pubsub-default: what a new selector allows
+  bool all_channels = false;            // acl-pubsub-default: what a new selector allows
+  const RightsByName* roles = nullptr;  // those that `role=` may name
 };
 
 // Why a command is refused. If several selectors refuse it, the user gets the reason that comes

@@ -44,7 +44,8 @@ std::string describe(const Denial& denial, const User& user, const commands::Com
                      words[denial.word], kind);
 }
 
-Users::Users(const commands::Registry& registry) : grammar_{.registry = registry} {
+Users::Users(const commands::Registry& registry)
+    : grammar_{.registry = registry, .roles = &roles_} {
   set(kDefaultName, Rights::unlimited(grammar_));
   default_ = find(kDefaultName);
 }
@@ -54,6 +55,22 @@ void Users::set(Bytes name, Rights rights) {
   if (const auto known = users_.find(name); known != users_.end())
     return known->second->change(std::move(rights));
   users_.emplace(name, std::make_shared<User>(name, std::move(rights)));
+}
+
+std::vector<std::string> Users::holders_of(Bytes role) const {
+  std::vector<std::string> names;
+  for (const auto& [name, user] : users_)
+    if (user->rights().has_role(role)) names.push_back(name);
+  return names;
+}
+
+std::vector<std::string> Users::lines() const {
+  std::vector<std::string> all;
+  all.reserve(roles_.size() + users_.size());
+  for (const auto& [name, role] : roles_)
+    all.push_back(fmt::format("role {} {}", name, role.describe_selectors()));
+  for (const auto& [name, user] : users_) all.push_back(user->line());
+  return all;
 }
 
 bool Users::remove(Bytes name) {

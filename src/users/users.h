@@ -56,6 +56,8 @@ class Users {
   using ByName = std::map<std::string, std::shared_ptr<User>, std::less<>>;
 
   explicit Users(const commands::Registry& registry);
+  Users(const Users&) = delete;  // the grammar points to the roles
+  Users& operator=(const Users&) = delete;
 
   // Applies acl-pubsub-default. Existing users are not changed.
   void set_channels_default(bool all) { grammar_.all_channels = all; }
@@ -78,7 +80,15 @@ class Users {
   bool remove(Bytes name);
   std::uint64_t changes() const { return changes_; }  // the calls of set() so far
 
+  const RightsByName& roles() const { return roles_; }
+  // The caller sets the users that have a changed role again, and removes no role that one has.
+  RightsByName& edit_roles() { return roles_; }
+  std::vector<std::string> holders_of(Bytes role) const;
+  // Returns the lines of an ACL file: the roles, and then the users.
+  std::vector<std::string> lines() const;
+
  private:
+  RightsByName roles_;
   Grammar grammar_;
   ByName users_;
   std::shared_ptr<User> default_;

@@ -27,8 +27,8 @@ TEST(AclFileTest, is_read_whole_or_tells_all_that_is_wrong) {
   const Grammar grammar{.registry = registry_for_test()};
   const auto read = read_acl_file("user a on >x ~* +@all\r\n\n  user b (+get ~k)\n", "f", grammar);
   ASSERT_TRUE(read);
-  EXPECT_EQ(read->size(), 2U);
-  EXPECT_EQ(read->find("b")->second.selectors().size(), 2U);
+  EXPECT_EQ(read->users.size(), 2U);
+  EXPECT_EQ(read->users.find("b")->second.selectors().size(), 2U);
   const auto wrong = read_acl_file(
       "user a +none\nuse b\nuser a on\nuser c >x nonsense ~* ~x\nuser d (+get\nuser e\tf on", "f",
       grammar);
@@ -47,7 +47,7 @@ TEST(AclFileTest, is_read_whole_or_tells_all_that_is_wrong) {
 TEST(AclFileTest, an_empty_name_does_not_shift_the_words) {
   const auto read = read_acl_file("user  off\n", "f", {.registry = registry_for_test()});
   ASSERT_TRUE(read);
-  EXPECT_TRUE(read->contains(""));
+  EXPECT_TRUE(read->users.contains(""));
 }
 
 DenialEntry refused(const char* object, const char* client = "c") {

@@ -46,11 +46,14 @@ ALLOWED_WITH_7 = [
     Allowed("zrank|zrevrank", "-ERR (syntax error|wrong number .*)", "-ERR [Ww]rong number .*",
             "7.2 has WITHSCORE"),
     Allowed("lpos", "-ERR value is out of range, value must between .*", ".*", "since 7.2"),
+    Allowed("bitcount|bitpos", "-ERR (value is not an|syntax error).*", ":(0|-1)|-WRONGTYPE.*",
+            "since 7.4 the range is checked before the key"),
 ]
 ALLOWED_WITH_ALL = [
     Allowed("[a-z]*scan", "-ERR invalid cursor", ".*",
             "Redis reads +5 as a cursor of 5, and before 7.4 -5 as one of almost 2^64"),
-    Allowed("bitcount", r":\d+|-ERR value is not an integer.*", "-ERR syntax error",
+    Allowed("move", "-ERR syntax error", "-ERR [Ww]rong number .*", "Valkey 9.2 has REPLACE"),
+    Allowed("bitcount", r":\d+|-ERR value is not an integer.*|-WRONGTYPE.*", "-ERR syntax error",
             "Valkey 8 takes a start without an end"),
     Allowed("sort|sort_ro", ".*", "-ERR One or more scores can't be converted into double",
             "Redis looks at an errno that a command before may have left"),
@@ -69,8 +72,6 @@ ALLOWED_WITH_CURRENT = [
     Allowed("increx|xnack|xidmprecord|xcfgset|msetex", "-(ERR|WRONGTYPE) .*", "-(ERR|WRONGTYPE) .*",
             "of two mistakes, either may be named"),
     Allowed("xread(group)?", "-ERR Unbalanced '.*", "-ERR Unbalanced '.*", "7.2's text"),
-    Allowed("bitcount|bitpos", ":(0|-1)|-WRONGTYPE.*", "-ERR (value is not an|syntax error).*",
-            "since 7.4 the range is checked before the key"),
 ]
 ALLOWED_WITH_VALKEY = [
     Allowed("getex", "_.*|.*None|-WRONGTYPE.*", "-ERR .*", "Valkey checks the time before the key"),
@@ -100,6 +101,9 @@ def parts_from_redis(command: Command, words: list[bytes]) -> bool:
         return b"FAIL" in upper
     if name in ("xadd", "xtrim"):  # it replicates the first ID from before the trimming
         return {b"ACKED", b"MINID", b"~"} <= upper
+    if name == "msetex":  # it stores keys whose time has passed, and expires them later
+        return bool({b"EXAT", b"PXAT"} & upper) and not any(len(word) >= 10 and word.isdigit()
+                                                            for word in words[-2:])
     if name == "sort":  # it refuses more weights, and then stores nothing
         return b"STORE" in upper and b"ALPHA" not in upper
     return False

@@ -11,7 +11,7 @@ class Follower:
         self.nodes, self.name, self.primary, self.replica = nodes, name, primary, replica
         self.clients = primary.client(), replica.client()
         replica.follow(primary)
-        self.copies = self.copies_sent()
+        primary.call("CONFIG", "RESETSTAT")
 
     def copies_sent(self) -> int:
         return int(self.primary.info("stats")["sync_full"])
@@ -20,7 +20,7 @@ class Follower:
         """Empty if the replica has applied all writes, and holds the same data."""
         self.primary.call("PUBLISH", "end-of-a-round", "")  # which starts a stream that is held
         self.nodes.wait_in_step(self.primary, self.replica)
-        if self.copies_sent() != self.copies:
+        if self.copies_sent() > 0:
             return "the replica needed a new copy:\n" + self.replica.log()[-1500:]
         if self.replica.info("stats")["unexpected_error_replies"] != "0":
             return "the replica could not apply a write:\n" + self.replica.log()[-1500:]
@@ -31,7 +31,7 @@ class Follower:
         self.replica.call("FLUSHALL")
         self.replica.follow(self.primary)
         self.replica.call("CONFIG", "RESETSTAT")
-        self.copies = self.copies_sent()
+        self.primary.call("CONFIG", "RESETSTAT")
         wait_until(lambda: "state=online" in self.primary.info("replication").get("slave0", ""),
                    "the primary sends its stream")
 

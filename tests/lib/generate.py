@@ -28,6 +28,8 @@ EDGE_INTEGERS = [b"9223372036854775807", b"-9223372036854775808", b"922337203685
                  b"18446744073709551616"]
 EDGE_REALS = [b"inf", b"-inf", b"+inf", b"nan", b"1e308", b"-1e308", b"1e-320", b"1e400", b"",
               b"abc", b" 1", b"1 ", b"0x10", b"-0", b"1e2", b".5", b"5.", b"1" * 400]
+EXTREME_NUMBERS = [b"2.2250738585072012e-308", b"4.9e-324", b"1e-400", b"1.7976931348623157e308",
+                   b"-9223372036854775808", b"9223372036854775806", b"9007199254740993"]
 BIG = [b"x" * 44, b"x" * 45, b"y" * 64, b"y" * 65, b"z" * 300, b"\x00\xff\r\n" * 20]
 LONG = [b"x" * 127, b"x" * 129, b"y" * 300]  # some errors quote what they do not know in full
 TEXTS = [b"", b"a", b"b", b"c", b"d", b"foo", b"bar", b"0", b"1", b"-1", b"12", b"3.14", b"3.0e3",
@@ -131,6 +133,9 @@ class Generator:
                  avoids: Callable[[Command, list[bytes]], bool] = lambda command, words: False):
         self.avoids = avoids
         self.draws_odd = draws_odd  # empty, enormous and extreme words
+        self.spoils = 0.05   # the share of malformed commands
+        self.extremes = 0.0  # the further share of numbers and texts that are extreme numbers
+        self.past = 0.3      # the share of moments that are not in the future
         self.random = random.Random(seed)
         self.payloads = payloads
         self.commands = commands
@@ -156,7 +161,7 @@ class Generator:
         words = list(command.words)
         for argument in command.arguments:
             self.add(words, argument)
-        while self.chance(0.05):
+        while self.chance(self.spoils):
             self.spoil(words, command)
         if command.words[0].lower() == b"restore":  # a time that Redis adds up beyond its end
             words[2:3] = [b"0" if len(word) > 18 else word for word in words[2:3]]
@@ -221,6 +226,10 @@ class Generator:
                 words.append(self.value(kind, argument["name"]))
 
     def value(self, kind: str, name: str) -> bytes:
+        is_free = name not in BY_NAME and name not in BY_GROUP.get(self.group, {})
+        if self.extremes and is_free and kind in ("string", "integer", "double") and \
+                self.chance(self.extremes):
+            return self.random.choice(EXTREME_NUMBERS)
         if make := BY_GROUP.get(self.group, {}).get(name) or BY_NAME.get(name):
             return make(self)
         return BY_TYPE[kind](self)
@@ -316,7 +325,7 @@ class Generator:
         return self.random.choice((b"2d06800538d394c2", b"E6C632B61E964E1F", b"0" * 16, b"x"))
 
     def moment(self, long: int) -> bytes:
-        return self.random.choice((b"1", b"1000", b"0", b"-1", b"x")) if self.chance(0.3) \
+        return self.random.choice((b"1", b"1000", b"0", b"-1", b"x")) if self.chance(self.past) \
             else b"%d" % long
 
 

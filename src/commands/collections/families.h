@@ -10,6 +10,7 @@ commands::Family set_commands();
 commands::Family set_random_commands();
 commands::Family set_algebra_commands();
 commands::Family hash_commands();
+commands::Family hash_import_commands();
 commands::Family sorted_set_commands();
 commands::Family geo_commands();
 

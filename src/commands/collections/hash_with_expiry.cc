@@ -259,9 +259,8 @@ Result<> set_with_lifetime(Call& call) {
   for (std::size_t i = 0; i < options.pairs.size(); i += 2) fields.push_back(options.pairs[i]);
   call.db.notify(call.key(), EventKind::hash, "hset");
   call.db.notify_fields(call.key(), "hset", fields);
-  const std::size_t erased = erase_fields(call, fields);
-  call.db.context().counters.expired_fields += erased;
-  if (erased > 0) return {};
+  call.db.context().counters.expired_fields += fields.size();
+  if (erase_fields(call, fields) > 0) return {};
   call.db.notify(call.key(), EventKind::hash, "hdel");
   call.db.notify_fields(call.key(), "hdel", fields);
   if (call.db.peek(call.key()) == nullptr) call.db.notify(call.key(), EventKind::generic, "del");

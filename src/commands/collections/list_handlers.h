@@ -35,6 +35,10 @@ Result<> lmove(Call& call);
 Result<> lmpop(Call& call);
 Result<> rpoplpush(Call& call);
 
+// list_move_many.cc
+Result<> blmovem(Call& call);
+Result<> lmovem(Call& call);
+
 // list_block.cc
 Result<> blmove(Call& call);
 Result<> blmpop(Call& call);
@@ -85,5 +89,19 @@ Result<bool> pop_from_first(Call& call, const PopOptions& options);
 // Takes an element from one end of a list to one end of another, or the same: the keys of the call.
 // False when there is no source.
 Result<bool> move_element(Call& call, encodings::ListEnd from, encodings::ListEnd to);
+
+// The arguments of LMOVEM and BLMOVEM, apart from the keys and the timeout.
+struct MoveOptions {
+  encodings::ListEnd from = encodings::ListEnd::head, to = encodings::ListEnd::head;
+  std::size_t count = 1;
+  bool is_exact = false;       // all or nothing
+  bool is_one_by_one = false;  // OBO
+
+  // How many elements leave a list of this size.
+  std::size_t count_of(std::size_t size) const {
+    return size >= count ? count : is_exact ? 0 : size;
+  }
+};
+Result<MoveOptions> move_options(const Call& call);
 
 }  // namespace banyan::collections

@@ -1,4 +1,4 @@
-// SDIFF, SINTER, SUNION, their STORE forms and SINTERCARD.
+// SDIFF, SINTER, SUNION, and their STORE and CARD forms.
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -137,22 +137,66 @@ Result<> sinterstore(Call& call) {
   return {};
 }
 
-Result<> sintercard(Call& call) {
+// Returns the LIMIT of a command that counts, where 0 means none. `flag` is an option to skip.
+Result<std::uint64_t> limit_of(const Call& call, std::optional<Bytes> flag = {}) {
   const auto keys = parse_int(call.arg(1));
   if (!keys || *keys < 1) return fail("numkeys should be greater than 0");
   if (static_cast<std::uint64_t>(*keys) > call.size() - 2)
     return fail("Number of keys can't be greater than number of args");
   std::uint64_t limit = 0;
-  for (std::size_t i = 2 + static_cast<std::size_t>(*keys); i < call.size(); i += 2) {
+  for (std::size_t i = 2 + static_cast<std::size_t>(*keys); i < call.size(); ++i) {
+    if (flag && call.is(i, *flag)) continue;
     if (!call.is(i, "limit") || i + 1 == call.size()) return fail(Errc::syntax);
-    const auto value = parse_int(call.arg(i + 1));
+    const auto value = parse_int(call.arg(++i));
     if (!value || *value < 0) return fail("LIMIT can't be negative");
     limit = static_cast<std::uint64_t>(*value);
   }
+  return limit;
+}
+
+Result<> sintercard(Call& call) {
+  TRY(const std::uint64_t limit, limit_of(call));
   TRY(Operands sets, operands(call, 0));
   std::uint64_t count = 0;
   intersect(std::move(sets), [&](const SetMember&) { return ++count != limit; });
   call.reply.integer(static_cast<std::int64_t>(count));
+  return {};
+}
+
+Result<> sdiffcard(Call& call) {
+  TRY(const std::uint64_t limit, limit_of(call));
+  TRY(const Operands sets, operands(call, 0));
+  std::uint64_t count = 0;
+  if (limit == 0 || limit >= size_of(sets[0])) {
+    subtract(call, sets, [&](const SetMember&) { ++count; });
+  } else {  // The limit may be reached long before the end of the first set.
+    Set::of(*sets[0]).visit([&](const SetMember& member) {
+      for (const Body* other : std::span(sets).subspan(1))
+        if (other != nullptr && Set::of(*other).contains(member)) return true;
+      return ++count != limit;
+    });
+  }
+  call.reply.integer(static_cast<std::int64_t>(count));
+  return {};
+}
+
+// The count is exact even with APPROX. The largest set is not copied.
+Result<> sunioncard(Call& call) {
+  TRY(std::uint64_t limit, limit_of(call, "approx"));
+  if (limit == 0) limit = UINT64_MAX;
+  TRY(Operands sets, operands(call, 0));
+  const Body* const largest = std::ranges::max(sets, {}, size_of);
+  std::erase(sets, largest);
+  std::uint64_t count = size_of(largest);
+  ResultSet others(call, {});
+  for (const Body* body : sets) {
+    if (body == nullptr || count >= limit) continue;
+    Set::of(*body).visit([&](const SetMember& member) {
+      if (!Set::of(*largest).contains(member) && others.add(member)) ++count;
+      return count < limit;
+    });
+  }
+  call.reply.integer(static_cast<std::int64_t>(std::min(count, limit)));
   return {};
 }
 
@@ -224,6 +268,25 @@ constexpr CommandSpec storing(std::string_view name, std::string_view summary,
           .run = run};
 }
 
+constexpr CommandSpec counting(std::string_view name, std::string_view summary,
+                               std::string_view complexity, std::string_view since,
+                               std::string_view syntax, Result<> (*run)(Call&)) {
+  return {.name = name,
+          .summary = summary,
+          .complexity = complexity,
+          .since = since,
+          .group = Group::set,
+          .arity = at_least(3),
+          .flags = Flag::readonly | Flag::shares_keys,
+          .keys = {KeySpec{.flags = kRead,
+                           .begin = KeySpec::Begin::index,
+                           .index = 1,
+                           .find = KeySpec::Find::count,
+                           .first_at = 1}},
+          .syntax = syntax,
+          .run = run};
+}
+
 constexpr std::string_view kSum = "O(N) in the members of all sets.";
 constexpr std::string_view kProduct =
     "O(N*M) at worst, for N members of the smallest set and M sets.";
@@ -231,28 +294,20 @@ constexpr std::string_view kProduct =
 constexpr CommandSpec kTable[] = {
     reading("sdiff", "Lists the members of the first set that are in none of the other sets.", kSum,
             sdiff),
+    counting("sdiffcard", "Counts the members of the first set that are in none of the other sets.",
+             kSum, "8.10.0", "numkeys key [key ...] [LIMIT limit]", sdiffcard),
     storing("sdiffstore", "Stores the members of the first set that are in none of the other sets.",
             kSum, kOverwrite, sdiffstore),
     reading("sinter", "Lists the members that all the given sets have in common.", kProduct,
             sinter),
-    {.name = "sintercard",
-     .summary = "Counts the members that all the given sets have in common.",
-     .complexity = kProduct,
-     .since = "7.0.0",
-     .group = Group::set,
-     .arity = at_least(3),
-     .flags = Flag::readonly | Flag::shares_keys,
-     .keys = {KeySpec{.flags = kRead,
-                      .begin = KeySpec::Begin::index,
-                      .index = 1,
-                      .find = KeySpec::Find::count,
-                      .first_at = 1}},
-     .syntax = "numkeys key [key ...] [LIMIT limit]",
-     .run = sintercard},
+    counting("sintercard", "Counts the members that all the given sets have in common.", kProduct,
+             "7.0.0", "numkeys key [key ...] [LIMIT limit]", sintercard),
     storing("sinterstore", "Stores the members that all the given sets have in common.", kProduct,
             KeyFlag::rw | KeyFlag::update, sinterstore),
     reading("sunion", "Lists the members that are in at least one of the given sets.", kSum,
             sunion),
+    counting("sunioncard", "Counts the members that are in at least one of the given sets.", kSum,
+             "8.10.0", "numkeys key [key ...] [APPROX] [LIMIT limit]", sunioncard),
     storing("sunionstore", "Stores the members that are in at least one of the given sets.", kSum,
             kOverwrite, sunionstore),
 };

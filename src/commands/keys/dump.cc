@@ -117,6 +117,7 @@ Result<> restore(Call& call) {
   const bool replaced = options.replace && call.db.erase(key);
   call.reply.ok();
   const bool is_over = expiry != kNoExpiry && call.db.is_past(expiry);
+  if (is_over) ++call.db.context().counters.expired;
   if (entry == nullptr || is_over) {
     if (entry != nullptr) call.db.dispose(entry);
     if (!replaced) return {};

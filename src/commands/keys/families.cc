@@ -24,6 +24,7 @@ std::span<const commands::Family> data_families() {
                                       collections::set_random_commands(),
                                       collections::set_algebra_commands(),
                                       collections::hash_commands(),
+                                      collections::hash_import_commands(),
                                       collections::sorted_set_commands(),
                                       collections::geo_commands(),
                                       streams::stream_commands(),

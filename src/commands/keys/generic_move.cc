@@ -80,18 +80,31 @@ Result<> copy(Call& call) {
 
 Result<> move(Call& call) {
   if (has_one_database(call)) return fail("MOVE is not allowed in cluster mode");
+  const bool replaces = call.size() == 4 && call.is(3, "replace");
+  if (call.size() > 3 && !replaces) return fail(Errc::syntax);
   TRY(const unsigned number, database_arg(call, 2));
   if (number == call.db.number()) return same_object();
   const store::Key& key = call.key();
   Database to = call.db.other(number);
   const Database::Place place = call.db.place(key);
-  if (!place || to.place(key)) {
+  const Database::Place taken = place ? to.place(key) : Database::Place{};
+  if (!place || (taken && !replaces)) {
     call.reply.integer(0);
     return {};
   }
+  const values::Type type = place.entry()->type();
+  const values::Type replaced = taken ? taken.entry()->type() : type;
+  if (taken) to.erase(taken);
   to.insert(key, call.db.take(place));
   call.db.changed(key, EventKind::generic, "move_from");
   to.notify(key, EventKind::generic, "move_to");
+  if (taken) {  // Older replicas lack REPLACE.
+    to.notify_overwritten(key, replaced, type);
+    call.effects().instead({"SELECT", call.arg(2)});
+    call.effects().instead({call.db.context().own_deletion, key.text});
+    call.effects().instead({"SELECT", std::to_string(call.db.number())});
+  }
+  if (replaces) call.effects().instead(call.words.first(3));
   call.reply.integer(1);
   return {};
 }
@@ -147,15 +160,15 @@ constexpr CommandSpec kTable[] = {
      .syntax = "source destination [DB destination-db] [REPLACE]",
      .run = copy},
     {.name = "move",
-     .summary = "Moves a key to another database, unless the key already exists there.",
+     .summary = "Moves a key to another database. Only with REPLACE may the key exist there.",
      .complexity = "O(1)",
      .since = "1.0.0",
      .group = Group::generic,
-     .arity = exactly(3),
+     .arity = at_least(3),
      .flags = Flag::write | Flag::fast,
      .categories = Category::keyspace,
      .keys = {key_at(1, KeyFlag::rw | KeyFlag::access | KeyFlag::update)},
-     .syntax = "key db",
+     .syntax = "key db [REPLACE]",
      .run = move},
     {.name = "rename",
      .summary = "Renames a key, replacing any value that the new name had.",

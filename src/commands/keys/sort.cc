@@ -2,6 +2,8 @@
 //
 // With BY or GET they may look at keys that no word names: then they hold the locks of all keys.
 #include <algorithm>
+#include <cmath>
+#include <limits>
 #include <numeric>
 
 #include "base/size.h"
@@ -104,7 +106,9 @@ Range wanted_range(const SortOptions& options, std::size_t size) {
 // Redis 8 and Valkey refuse some weights that Redis 7.2 takes for numbers, such as the empty
 // string.
 bool is_plain_number(Bytes text) {
-  return !text.empty() && text.find_first_not_of("0123456789+-.eE") == Bytes::npos;
+  if (text.empty() || text.find_first_not_of("0123456789+-.eE") != Bytes::npos) return false;
+  const double number = sort_number(text).value_or(0);  // Redis 7 refuses the tiniest ones
+  return number == 0 || std::abs(number) > std::numeric_limits<double>::min();
 }
 
 // The weights, by key or of the elements themselves.

@@ -200,7 +200,8 @@ std::optional<double> sort_number(Bytes text) {
   char* end = nullptr;
   errno = 0;
   const double number = std::strtod(copy.c_str(), &end);
-  if (*end != '\0' || errno == ERANGE || std::isnan(number)) return std::nullopt;
+  const bool is_out_of_range = errno == ERANGE && (number == 0 || std::isinf(number));
+  if (*end != '\0' || is_out_of_range || std::isnan(number)) return std::nullopt;
   return number;
 }
 

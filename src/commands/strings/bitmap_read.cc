@@ -40,6 +40,27 @@ Result<bool> is_in_bits(const Call& call, std::size_t i) {
   return fail(Errc::syntax);
 }
 
+struct RangeWords {
+  std::int64_t start = 0, end = -1;
+  bool in_bits = false;
+};
+
+// [start [end [BYTE | BIT]]], from word `at` on. Of two mistakes, it names the one that Redis does.
+Result<RangeWords> read_range(const Call& call, std::size_t at) {
+  if (call.size() > at + 3) return fail(Errc::syntax);
+  RangeWords words;
+  if (call.size() > at) {
+    TRY(words.start, call.int_arg(at));
+  }
+  const Result<bool> in_bits = call.size() > at + 2 ? is_in_bits(call, at + 2) : false;
+  if (call.size() > at + 1 && (in_bits || call.spec.name == "bitcount")) {
+    TRY(words.end, call.int_arg(at + 1));
+  }
+  if (!in_bits) return std::unexpected(in_bits.error());
+  words.in_bits = *in_bits;
+  return words;
+}
+
 std::uint64_t count_range(Bytes text, BitRange range) {
   const std::size_t first = range.first / 8;
   const std::size_t last = (range.end - 1) / 8;
@@ -66,27 +87,13 @@ Result<> getbit(Call& call) {
 }
 
 Result<> bitcount(Call& call) {
+  TRY(const RangeWords words, read_range(call, 2));
   TRY(const Entry* entry, call.db.find_string(call.key()));
   IntegerText room;
   const Bytes text = entry != nullptr ? entry->text(room) : Bytes();
-  if (entry == nullptr || call.size() == 2) {
-    reply_unsigned(call, values::count_ones(text));
-    return {};
-  }
-  if (call.size() > 5) return fail(Errc::syntax);
-  TRY(const std::int64_t start, call.int_arg(2));
-  std::int64_t end = -1;
-  if (call.size() > 3) {
-    TRY(end, call.int_arg(3));
-  }
-  BitRange range;
-  if (start >= 0 || end >= 0 || start <= end) {  // else nothing, whatever the unit
-    bool in_bits = false;
-    if (call.size() == 5) {
-      TRY(in_bits, is_in_bits(call, 4));
-    }
-    range = bits_between(start, end, in_bits, text.size());
-  }
+  const bool is_reversed = words.start < 0 && words.end < 0 && words.start > words.end;
+  const BitRange range =
+      is_reversed ? BitRange{} : bits_between(words.start, words.end, words.in_bits, text.size());
   reply_unsigned(call, range.empty() ? 0 : count_range(text, range));
   return {};
 }
@@ -94,6 +101,7 @@ Result<> bitcount(Call& call) {
 Result<> bitpos(Call& call) {
   TRY(const std::int64_t wanted, call.int_arg(2));
   if (wanted != 0 && wanted != 1) return fail("The bit argument must be 1 or 0.");
+  TRY(const RangeWords words, read_range(call, 3));
   TRY(const Entry* entry, call.db.find_string(call.key()));
   if (entry == nullptr) {
     call.reply.integer(wanted == 0 ? 0 : -1);
@@ -101,20 +109,7 @@ Result<> bitpos(Call& call) {
   }
   IntegerText room;
   const Bytes text = entry->text(room);
-  if (call.size() > 6) return fail(Errc::syntax);
-  std::int64_t start = 0;
-  std::int64_t end = -1;
-  bool in_bits = false;
-  if (call.size() > 3) {
-    TRY(start, call.int_arg(3));
-  }
-  if (call.size() > 5) {
-    TRY(in_bits, is_in_bits(call, 5));
-  }
-  if (call.size() > 4) {
-    TRY(end, call.int_arg(4));
-  }
-  const BitRange range = bits_between(start, end, in_bits, text.size());
+  const BitRange range = bits_between(words.start, words.end, words.in_bits, text.size());
   const auto found = values::find_bit(text, wanted == 1, range.first, range.end);
   if (found) {
     reply_unsigned(call, *found);

@@ -105,6 +105,7 @@ void store_counter(Call& call, const BoundedStep& step, const store::StringValue
   const bool had_lifetime = place && place.entry()->has_expiry();
   const bool expires = step.lifetime.has_time() && !(step.keeps_lifetime && had_lifetime);
   if (expires && call.db.is_past(step.expiry)) {
+    ++call.db.context().counters.expired;  // the new value, even if it replaces none
     if (!call.db.erase(key)) return;
     call.db.changed(key, EventKind::generic, "del");
     return call.effects().instead({call.db.context().expiry_deletion, key.text});

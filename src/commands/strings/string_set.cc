@@ -60,6 +60,12 @@ void delete_key(Call& call, const Key& key) {
   call.effects().instead({call.db.context().expiry_deletion, key.text});
 }
 
+// The new value counts as expired, even if it replaces none.
+void expire_at_once(Call& call, const Key& key) {
+  ++call.db.context().counters.expired;
+  delete_key(call, key);
+}
+
 // True when the value was stored. With GET, the old value is the reply.
 Result<bool> put_with(Call& call, const SetOptions& options, Bytes value) {
   UnixMs expiry = kNoExpiry;
@@ -81,7 +87,7 @@ Result<bool> put_with(Call& call, const SetOptions& options, Bytes value) {
     if (place && options.lifetime == Lifetime::keep) expiry = place.entry()->expiry();
   }
   if (options.has_time() && call.db.is_past(expiry)) [[unlikely]] {
-    delete_key(call, key);
+    expire_at_once(call, key);
     return true;
   }
   put(call, key, value, expiry);
@@ -249,7 +255,7 @@ Result<> msetex(Call& call) {
     const Key& key = call.key(i);
     const Bytes value = call.arg(2 * i + 3);
     if (options.has_time() && call.db.is_past(expiry)) {
-      delete_key(call, key);
+      expire_at_once(call, key);
       continue;
     }
     if (options.lifetime == Lifetime::keep) {

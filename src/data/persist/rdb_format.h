@@ -20,8 +20,10 @@ namespace banyan::persist {
 inline constexpr std::string_view kRdbMagic = "REDIS";
 inline constexpr std::size_t kRdbHeaderBytes = 9;
 inline constexpr std::string_view kValkeyMagic = "VALKEY";
+inline constexpr std::string_view kPackedMagic = "VCS";  // rdb_unpacker.h
 constexpr bool begins_as_rdb(std::string_view bytes) {
-  return bytes.starts_with(kRdbMagic) || bytes.starts_with(kValkeyMagic);
+  return bytes.starts_with(kRdbMagic) || bytes.starts_with(kValkeyMagic) ||
+         bytes.starts_with(kPackedMagic);
 }
 inline constexpr int kRdbVersionMin = 1;
 inline constexpr int kRdbVersionMax = 15;        // Redis 8.10: the newest whose records we know

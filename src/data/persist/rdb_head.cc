@@ -2,16 +2,35 @@
 
 #include "base/number.h"
 #include "data/persist/rdb_parser.h"
+#include "data/persist/rdb_unpacker.h"
 
 namespace banyan::persist {
 
 constexpr std::size_t kHeadBytesMax = 8192;  // more than the fields of any known writer
 
-Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
+Result<std::string> read_rdb_start(Files& files, const std::string& path) {
   TRY(const std::unique_ptr<File> file, files.open_read(path));
   std::string bytes(kHeadBytesMax, '\0');
-  TRY(const std::size_t count, file->read(bytes.data(), bytes.size()));
-  Bytes rest = Bytes(bytes).substr(0, count);
+  TRY(std::size_t count, file->read(bytes.data(), bytes.size()));
+  Bytes input = Bytes(bytes).substr(0, count);
+  if (!input.starts_with(kPackedMagic)) return std::string(input);
+  RdbUnpacker unpacker;
+  std::string start;
+  while (start.size() < kHeadBytesMax && !unpacker.at_end() && count > 0) {
+    const Result<Bytes> part = unpacker.next(input);
+    if (!part && start.empty()) return std::unexpected(part.error());
+    if (!part) break;  // the damage comes later
+    start += *part;
+    if (!part->empty()) continue;
+    TRY(count, file->read(bytes.data(), bytes.size()));
+    input = Bytes(bytes).substr(0, count);
+  }
+  return start;
+}
+
+Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
+  TRY(const std::string start, read_rdb_start(files, path));
+  Bytes rest = start;
   RdbParser parser;
   RdbHead head;
   std::string id;

@@ -41,6 +41,8 @@ struct RdbHead {
   }
 };
 
+// Returns the first few kilobytes of the RDB, decompressed if necessary.
+Result<std::string> read_rdb_start(Files& files, const std::string& path);
 Result<RdbHead> read_rdb_head(Files& files, const std::string& path);
 
 }  // namespace banyan::persist

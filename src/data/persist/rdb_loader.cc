@@ -35,12 +35,37 @@ Result<> RdbSink::on_module(Bytes name) {
 
 Result<RdbLoader::Progress> RdbLoader::feed(Bytes piece) {
   const std::size_t size = piece.size();
-  while (!buffer_.empty() && !piece.empty() && !done()) TRY_DO(fill_buffer(piece));
-  if (!piece.empty() && !done()) {
-    TRY_DO(parse(piece));
-    if (!done()) buffer_.assign(std::exchange(piece, {}));
+  // The second byte tells "VCS" from "VALKEY".
+  if (version() == 0 && !is_compressed() &&
+      (buffer_ + std::string(piece.substr(0, 2))).starts_with(kPackedMagic.substr(0, 2))) {
+    unpacker_ = std::make_unique<RdbUnpacker>();
+    limits_.verify_checksum = false;
+    const std::string first = std::exchange(buffer_, {});
+    Bytes start = first;
+    TRY_DO(feed_compressed(start));
   }
+  if (!done()) TRY_DO(is_compressed() ? feed_compressed(piece) : feed_plain(piece));
   return Progress{.taken = size - piece.size(), .done = done()};
+}
+
+Result<> RdbLoader::feed_plain(Bytes& piece) {
+  while (!buffer_.empty() && !piece.empty() && !parser_.at_end()) TRY_DO(fill_buffer(piece));
+  if (piece.empty() || parser_.at_end()) return {};
+  TRY_DO(parse(piece));
+  if (!parser_.at_end()) buffer_.assign(std::exchange(piece, {}));
+  return {};
+}
+
+Result<> RdbLoader::feed_compressed(Bytes& piece) {
+  while (!unpacker_->at_end()) {
+    TRY(Bytes part, unpacker_->next(piece));
+    if (part.empty() && !unpacker_->at_end()) return {};
+    TRY_DO(feed_plain(part));
+    if (!part.empty())
+      return fail(Errc::corrupt, "The compressed data go on after the end of the RDB");
+  }
+  if (!parser_.at_end()) return fail(Errc::corrupt, "The compressed data end before the RDB does");
+  return sink_.on_end();
 }
 
 // Moves bytes from the piece to the buffer until the item there is complete. More than the item may
@@ -68,7 +93,7 @@ Result<> RdbLoader::fill_buffer(Bytes& piece) {
 // Removes all complete items from `bytes`.
 Result<> RdbLoader::parse(Bytes& bytes) {
   unsummed_ = bytes.data();
-  while (!done()) {
+  while (!parser_.at_end()) {
     auto item = parser_.next(bytes);
     if (!item) {
       if (item.error().code() != Errc::need_more) return std::unexpected(std::move(item).error());
@@ -86,7 +111,7 @@ Result<> RdbLoader::parse(Bytes& bytes) {
     }
     TRY_DO(deliver(**item));
   }
-  if (!done()) sum_up(bytes.data());
+  if (!parser_.at_end()) sum_up(bytes.data());
   return {};
 }
 
@@ -128,16 +153,17 @@ Result<> RdbLoader::deliver(const RdbItem& item) {
             return located(sink_.on_module(module_name(aux.module_id)));
           },
           [&](const RdbSlotInfo&) -> Result<> { return {}; },
-          [&](const RdbEof&) { return sink_.on_end(); },
+          [&](const RdbEof&) { return is_compressed() ? Result<>() : sink_.on_end(); },
       },
       item);
 }
 
 Result<> RdbLoader::finish() const {
   if (done()) return {};
-  return fail(Errc::need_more,
-              fmt::format("The snapshot is truncated: it ends at byte {}, before its end marker",
-                          parser_.offset() + buffer_.size()));
+  return fail(
+      Errc::need_more,
+      fmt::format("The snapshot is truncated: it ends at byte {}, before its end marker",
+                  is_compressed() ? unpacker_->offset() : parser_.offset() + buffer_.size()));
 }
 
 }  // namespace banyan::persist

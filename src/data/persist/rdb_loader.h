@@ -3,7 +3,8 @@
 //
 // Vocabulary   The *sink* stores what was loaded. Consumed bytes belong to items that are complete;
 //              what follows the end of the RDB (the commands of an AOF with a preamble) is never
-//              consumed.
+//              consumed. A file that Valkey has compressed (rdb_unpacker.h) ends with its frame,
+//              whose checksums replace that of the RDB.
 // Invariants   The outcome does not depend on how the bytes were cut. Only the current item is ever
 //              buffered, and no more than once copied; an item inside one piece is not copied.
 // Threads      None.
@@ -13,11 +14,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "data/persist/rdb_parser.h"
+#include "data/persist/rdb_unpacker.h"
 
 namespace banyan::persist {
 
@@ -60,11 +63,17 @@ class RdbLoader {
   // There is no more to come: fine when the end item was seen.
   Result<> finish() const;
 
-  bool done() const { return parser_.at_end(); }
-  std::uint64_t offset() const { return parser_.offset(); }  // bytes consumed so far
+  bool done() const { return parser_.at_end() && (!is_compressed() || unpacker_->at_end()); }
+  // The bytes consumed so far. Before the end of a compressed file, they count as decompressed.
+  std::uint64_t offset() const {
+    return is_compressed() && done() ? unpacker_->offset() : parser_.offset();
+  }
+  bool is_compressed() const { return unpacker_ != nullptr; }
   int version() const { return parser_.version(); }
 
  private:
+  Result<> feed_plain(Bytes& piece);
+  Result<> feed_compressed(Bytes& piece);
   Result<> fill_buffer(Bytes& piece);
   Result<> parse(Bytes& bytes);
   Result<> located(Result<> answer) const;
@@ -75,6 +84,7 @@ class RdbLoader {
   RdbSink& sink_;
   Limits limits_;
   RdbParser parser_;
+  std::unique_ptr<RdbUnpacker> unpacker_;
   std::string buffer_;              // the start of an item whose end has not come
   std::uint64_t crc_ = 0;           // of the consumed bytes before unsummed_
   const char* unsummed_ = nullptr;  // in the bytes being parsed

@@ -45,6 +45,17 @@ TEST(RdbLoaderTest, gives_the_sink_all_that_is_in_the_file) {
                 "function #!lua name=f", "select 9", "string last=", "end"}));
 }
 
+// The frame of Zstandard has one raw block, and no checksum.
+TEST(RdbLoaderTest, a_compressed_file_loads_in_pieces_of_any_size_and_only_whole) {
+  const std::string rdb = small_file();
+  const std::size_t block = rdb.size() << 3 | 1;
+  const std::string file = std::string("VCS\1\2\0\1\x28\xb5\x2f\xfd\0\x38", 13) +
+                           static_cast<char>(block) + static_cast<char>(block >> 8) + '\0' + rdb;
+  for (const std::size_t step : {1U, 2U, 7U, 100U, 10'000U})
+    EXPECT_EQ(load_in_steps(file, step).lines, load_whole(rdb).lines) << step;
+  EXPECT_NE(load_whole(file.substr(0, file.size() - 1)).lines.back(), "end");
+}
+
 TEST(RdbLoaderTest, pieces_of_any_size_give_the_same) {
   const std::string file = small_file();
   const Loaded whole = load_whole(file);

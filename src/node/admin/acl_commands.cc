@@ -1,4 +1,6 @@
 // ACL: the commands that change users, and the table of all its subcommands.
+#include <fmt/core.h>
+
 #include "base/text_file.h"
 #include "dispatch/handlers.h"
 #include "node/admin/acl_handlers.h"
@@ -51,6 +53,35 @@ Result<> delete_users(Call& call) {
   return {};
 }
 
+Result<> set_role(Call& call) {
+  const Bytes name = call.arg(2);
+  TRY_DO(users::Rights::check_role_name(name));
+  const users::Users& users = node_of(call).shared().users;
+  const auto known = users.roles().find(name);
+  users::Rights role =
+      known == users.roles().end() ? users::Rights(users.grammar()) : known->second;
+  const std::vector<std::string> rules(call.words.begin() + 3, call.words.end());
+  TRY_DO(role.change_role(rules, users.grammar()));
+  UserChanges changes = changes_by(call);
+  changes.set_role(name, std::move(role));
+  finish(call, changes);
+  call.reply.ok();
+  return {};
+}
+
+Result<> delete_roles(Call& call) {
+  const std::span<const Bytes> names = call.words.subspan(2);
+  for (const Bytes name : names)
+    if (!node_of(call).shared().users.holders_of(name).empty())
+      return fail(fmt::format(
+          "Role '{}' is assigned to one or more users. Remove it from them first.", name));
+  UserChanges changes = changes_by(call);
+  std::int64_t deleted = 0;
+  for (const Bytes name : names) deleted += changes.remove_role(name) ? 1 : 0;
+  call.reply.integer(deleted);
+  return {};
+}
+
 Result<std::string> acl_file_of(const Node& node) {
   const std::string& path = node.settings().security.acl_file;
   if (!path.empty()) return path;
@@ -70,7 +101,7 @@ void take_users(Node& node, const DeferredReply& client, const Result<std::strin
   dispatcher.change_alone([&] {
     if (!is_there(client)) return;
     auto read = text ? users::read_acl_file(*text, path, node.shared().users.grammar())
-                     : Result<users::RightsByName>(std::unexpected(text.error()));
+                     : Result<users::Definitions>(std::unexpected(text.error()));
     if (!read) {
       taken = std::unexpected(std::move(read).error());
       return;
@@ -105,7 +136,7 @@ Result<> save_file(Call& call) {
   TRY(const std::string path, acl_file_of(node));
   TRY(const DeferredReply client, defer_reply(call));
   std::string text;
-  for (const auto& [name, user] : node.shared().users.all()) text += user->line() + '\n';
+  for (const std::string& line : node.shared().users.lines()) text += line + '\n';
   node.env().main_loop().post([&node, client, path, text = std::move(text)] {
     const auto written = std::make_shared<Result<>>();
     node.env().main_loop().offload(
@@ -138,7 +169,9 @@ constexpr CommandSpec subcommand(std::string_view name, std::string_view summary
   return {.name = name,
           .summary = summary,
           .complexity = complexity,
-          .since = name == "acl|dryrun" ? "7.0.0" : "6.0.0",
+          .since = name.find("role") != name.npos ? "9.2.0"
+                   : name == "acl|dryrun"         ? "7.0.0"
+                                                  : "6.0.0",
           .group = Group::server,
           .arity = arity,
           .flags = flags,
@@ -153,6 +186,9 @@ constexpr CommandSpec on_all_nodes(CommandSpec spec) {
 constexpr CommandSpec kSubcommands[] = {
     subcommand("acl|cat", "Lists the command categories, or the commands in a category.",
                at_least(2), kAnybody, acl_cat, "[category]"),
+    on_all_nodes(subcommand("acl|delrole", "Deletes roles that no user has.", at_least(3),
+                            kAdmin | Flag::exclusive, delete_roles, "rolename [rolename ...]",
+                            kPerUser)),
     on_all_nodes(subcommand("acl|deluser", "Deletes users, and closes their connections.",
                             at_least(3), kAdmin | Flag::exclusive, delete_users,
                             "username [username ...]", "O(N) in the clients.")),
@@ -160,6 +196,8 @@ constexpr CommandSpec kSubcommands[] = {
                at_least(4), kAdmin, acl_dryrun, "username command [arg ...]"),
     subcommand("acl|genpass", "Generates a random password.", at_least(2), kAnybody, acl_genpass,
                "[bits:integer]"),
+    subcommand("acl|getrole", "Returns the permissions of a role, and the users that have it.",
+               exactly(3), kAdmin, acl_getrole, "rolename", kPerUser),
     subcommand("acl|getuser", "Returns the permissions of a user.", exactly(3), kAdmin, acl_getuser,
                "username", "O(N) in the rules of the user."),
     subcommand("acl|help", "Lists the subcommands.", exactly(2),
@@ -170,8 +208,13 @@ constexpr CommandSpec kSubcommands[] = {
                kAdmin | Flag::ends_batch, load_file, "", kPerUser),
     subcommand("acl|log", "Lists recently denied commands and logins.", at_least(2), kAdmin,
                acl_log, "[<operation: count:integer | RESET>]", "O(N) in the entries shown."),
+    subcommand("acl|roles", "Lists the names of the roles.", exactly(2), kAdmin, acl_roles, "",
+               "O(N) in the roles."),
     on_all_nodes(subcommand("acl|save", "Writes the users to the ACL file.", exactly(2),
                             kAdmin | Flag::ends_batch, save_file, "", kPerUser)),
+    on_all_nodes(subcommand("acl|setrole", "Creates a role, or changes its permissions.",
+                            at_least(3), kAdmin | Flag::exclusive, set_role,
+                            "rolename [rule [rule ...]]", kPerUser)),
     on_all_nodes(subcommand("acl|setuser", "Creates a user, or changes its permissions.",
                             at_least(3), kAdmin | Flag::exclusive, set_user,
                             "username [rule [rule ...]]", "O(N) in the rules.")),

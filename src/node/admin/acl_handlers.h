@@ -10,10 +10,12 @@ namespace banyan::node {
 Result<> acl_cat(commands::Call& call);
 Result<> acl_dryrun(commands::Call& call);
 Result<> acl_genpass(commands::Call& call);
+Result<> acl_getrole(commands::Call& call);
 Result<> acl_getuser(commands::Call& call);
 Result<> acl_help(commands::Call& call);
 Result<> acl_list(commands::Call& call);
 Result<> acl_log(commands::Call& call);
+Result<> acl_roles(commands::Call& call);
 Result<> acl_users(commands::Call& call);
 Result<> acl_whoami(commands::Call& call);
 

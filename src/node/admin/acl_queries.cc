@@ -1,4 +1,4 @@
-// ACL CAT, DRYRUN, GENPASS, GETUSER, HELP, LIST, LOG, USERS, WHOAMI.
+// ACL CAT, DRYRUN, GENPASS, GETROLE, GETUSER, HELP, LIST, LOG, ROLES, USERS, WHOAMI.
 #include <fmt/core.h>
 
 #include "commands/command_names.h"
@@ -12,16 +12,33 @@ using namespace commands;
 
 namespace {
 
-void reply_selector(resp::ReplyWriter& reply, const users::Selector& selector) {
+// Clients of Redis do not know the field `databases`, so a user shows it only if it limits them.
+void reply_selector(resp::ReplyWriter& reply, const users::Selector& selector, bool is_of_role) {
   reply.bulk("commands");
   reply.bulk(selector.describe_commands());
   reply.bulk("keys");
   reply.bulk(selector.describe_keys());
   reply.bulk("channels");
   reply.bulk(selector.describe_channels());
-  if (selector.has_all_databases()) return;  // clients of Redis do not know the field
+  if (!is_of_role && selector.has_all_databases()) return;
   reply.bulk("databases");
   reply.bulk(selector.describe_databases());
+}
+
+void reply_selectors(resp::ReplyWriter& reply, const users::Rights& rights, bool is_role) {
+  const std::span<const users::Selector> selectors = rights.own_selectors();
+  reply_selector(reply, selectors.front(), is_role);
+  reply.bulk("selectors");
+  reply.array(selectors.size() - 1);
+  for (const users::Selector& selector : selectors.subspan(1)) {
+    reply.map(!is_role && selector.has_all_databases() ? 3 : 4);
+    reply_selector(reply, selector, is_role);
+  }
+}
+
+void reply_texts(resp::ReplyWriter& reply, const std::vector<std::string>& texts) {
+  reply.array(texts.size());
+  for (const std::string& text : texts) reply.bulk(text);
 }
 
 std::string_view denial_name(users::DenialReason reason) {
@@ -140,20 +157,39 @@ Result<> acl_getuser(Call& call) {
     return {};
   }
   const users::Rights& rights = user->rights();
-  call.reply.map(rights.selectors().front().has_all_databases() ? 6 : 7);
+  call.reply.map((rights.selectors().front().has_all_databases() ? 6U : 7U) +
+                 (rights.roles().empty() ? 0U : 1U));
   call.reply.bulk("flags");
   call.reply.set(rights.flags().size());
   for (const std::string_view flag : rights.flags()) call.reply.bulk(flag);
   call.reply.bulk("passwords");
   call.reply.array(rights.password_hashes().size());
   for (const std::string& hash : rights.password_hashes()) call.reply.bulk(hash);
-  reply_selector(call.reply, rights.selectors().front());
-  call.reply.bulk("selectors");
-  call.reply.array(rights.selectors().size() - 1);
-  for (const users::Selector& selector : rights.selectors().subspan(1)) {
-    call.reply.map(selector.has_all_databases() ? 3 : 4);
-    reply_selector(call.reply, selector);
+  reply_selectors(call.reply, rights, false);
+  if (rights.roles().empty()) return {};  // clients of Redis do not know the field
+  call.reply.bulk("roles");
+  reply_texts(call.reply, rights.roles());
+  return {};
+}
+
+Result<> acl_getrole(Call& call) {
+  const users::Users& users = node_of(call).shared().users;
+  const auto role = users.roles().find(call.arg(2));
+  if (role == users.roles().end()) {
+    call.reply.null();
+    return {};
   }
+  call.reply.map(6);
+  reply_selectors(call.reply, role->second, true);
+  call.reply.bulk("users");
+  reply_texts(call.reply, users.holders_of(role->first));
+  return {};
+}
+
+Result<> acl_roles(Call& call) {
+  const users::RightsByName& roles = node_of(call).shared().users.roles();
+  call.reply.array(roles.size());
+  for (const auto& [name, role] : roles) call.reply.bulk(name);
   return {};
 }
 
@@ -161,12 +197,16 @@ Result<> acl_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "CAT [<category>]",
       "    List the commands of a category, or all categories.",
+      "DELROLE <rolename> [<rolename> ...]",
+      "    Delete roles that no user has.",
       "DELUSER <username> [<username> ...]",
       "    Delete users, and close their connections.",
       "DRYRUN <username> <command> [<arg> ...]",
       "    Check whether a user may run a command, without running it.",
       "GENPASS [<bits>]",
       "    Generate a random password of 256 bits, or of the given number of bits.",
+      "GETROLE <rolename>",
+      "    Show the permissions of a role, and the users that have it.",
       "GETUSER <username>",
       "    Show the permissions of a user.",
       "LIST",
@@ -175,8 +215,12 @@ Result<> acl_help(Call& call) {
       "    Reload the users from the ACL file.",
       "LOG [<count> | RESET]",
       "    List recently denied commands and logins, or clear that list.",
+      "ROLES",
+      "    Show the roles' names.",
       "SAVE",
       "    Write the users to the ACL file.",
+      "SETROLE <rolename> [<rule> ...]",
+      "    Create a role, or change its permissions.",
       "SETUSER <username> [<rule> ...]",
       "    Create a user, or change its permissions.",
       "USERS",
@@ -189,9 +233,7 @@ Result<> acl_help(Call& call) {
 }
 
 Result<> acl_list(Call& call) {
-  const users::Users::ByName& all = node_of(call).shared().users.all();
-  call.reply.array(all.size());
-  for (const auto& [name, user] : all) call.reply.bulk(user->line());
+  reply_texts(call.reply, node_of(call).shared().users.lines());
   return {};
 }
 

@@ -98,8 +98,10 @@ Result<> debug_object(Call& call) {
   call.reply.simple(fmt::format(
       "Value at:{} refcount:1 encoding:{} serializedlength:{} lru:{} lru_seconds_idle:{}{}",
       static_cast<const void*>(entry), values::name_of(entry->encoding()),
-      saved_bytes(*entry, node_of(call).settings().persistence.rdb_compression), entry->access(),
-      call.db.context().lfu ? 0 : (clock - entry->access()) & 0xffffff, list_figures(*entry)));
+      saved_bytes(*entry,
+                  node_of(call).settings().persistence.rdb_compression != config::Compression::no),
+      entry->access(), call.db.context().lfu ? 0 : (clock - entry->access()) & 0xffffff,
+      list_figures(*entry)));
   return {};
 }
 

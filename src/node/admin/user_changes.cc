@@ -36,6 +36,16 @@ void store_line(Node& node, Bytes name, bool is_new_line_wanted = true) {
   }
 }
 
+// Keeps the `role` line of this role in the settings.
+void store_role_line(Node& node, Bytes name) {
+  config::Security& security = node.config().edit().security;
+  if (!security.acl_file.empty()) return;
+  std::erase_if(security.roles, is_of(name));
+  const users::RightsByName& roles = node.shared().users.roles();
+  if (const auto role = roles.find(name); role != roles.end())
+    security.roles.push_back({.words = users::words_of_role(name, role->second), .file = {}});
+}
+
 // If the default user no longer needs a password, clear requirepass. The next start would otherwise
 // fail because the two contradict each other.
 void on_default_user(Node& node) {
@@ -44,14 +54,17 @@ void on_default_user(Node& node) {
   refresh_unauthenticated(node);
 }
 
-Result<users::RightsByName> read_users(Node& node) {
+Result<users::Definitions> read_users(Node& node) {
   const config::Security& security = node.settings().security;
   const users::Grammar& grammar = node.shared().users.grammar();
-  if (security.acl_file.empty()) return users::read_configured(security.users, grammar);
+  if (security.acl_file.empty()) return users::read_configured(security, grammar);
   if (!security.users.empty())
     return fail(
         "Users are defined both by 'user' lines in the configuration and by 'aclfile'. Remove "
         "either the 'user' lines or the setting 'aclfile'.");
+  if (!security.roles.empty())
+    return fail(
+        "The configuration has both 'role' lines and 'aclfile'. Move the roles into the ACL file.");
   const auto text = read_acl_text(node.env().files(), security.acl_file);
   if (!text)
     return fail("The server cannot start with this ACL file: " + std::string(text.error().text()));
@@ -95,8 +108,9 @@ Result<> load_users(Node& node) {
   Rights first = users.default_user()->rights();
   first.set_password(security.password);
   users.set(users::kDefaultName, std::move(first));
-  TRY(users::RightsByName read, read_users(node));
-  for (auto& [name, rights] : read) {
+  TRY(users::Definitions read, read_users(node));
+  users.edit_roles() = std::move(read.roles);
+  for (auto& [name, rights] : read.users) {
     if (!rights.is_on())
       node.logger().notice(
           "The user '{}' cannot log in, because its rules do not include 'on'. Add 'on' if that is "
@@ -142,8 +156,29 @@ bool UserChanges::remove(Bytes name) {
   return true;
 }
 
-void UserChanges::replace_all(users::RightsByName all) {
+void UserChanges::set_role(Bytes name, Rights role) {
   Users& users = node_.shared().users;
+  users.edit_roles().insert_or_assign(std::string(name), std::move(role));
+  store_role_line(node_, name);
+  for (const std::string& holder : users.holders_of(name)) {
+    Rights rights = users.find(holder)->rights();
+    rights.follow_roles(users.grammar());
+    set(holder, std::move(rights));
+  }
+}
+
+bool UserChanges::remove_role(Bytes name) {
+  Users& users = node_.shared().users;
+  CHECK(users.holders_of(name).empty());
+  if (users.edit_roles().erase(std::string(name)) == 0) return false;
+  store_role_line(node_, name);
+  return true;
+}
+
+void UserChanges::replace_all(users::Definitions read) {
+  Users& users = node_.shared().users;
+  users.edit_roles() = std::move(read.roles);
+  users::RightsByName& all = read.users;
   // If the file does not mention the default user, that user keeps the password from requirepass.
   // Redis would leave it without a password.
   Rights first = Rights::unlimited(users.grammar());

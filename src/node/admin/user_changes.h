@@ -27,8 +27,11 @@ class UserChanges {
 
   void set(Bytes name, users::Rights rights);
   bool remove(Bytes name);
-  // Replaces all users, for ACL LOAD. Clients of users that have changed are closed too.
-  void replace_all(users::RightsByName all);
+  // The users that have the role get its new rights.
+  void set_role(Bytes name, users::Rights role);
+  bool remove_role(Bytes name);  // no user may have it
+  // Replaces all roles and users, for ACL LOAD. Clients of users that have changed are closed too.
+  void replace_all(users::Definitions read);
 
   // Whether the client that sent the command must be closed after its reply.
   bool closes_client() const { return closes_client_; }

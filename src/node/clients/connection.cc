@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "commands/fieldsets.h"
 #include "node/clients/worker_base.h"
 
 namespace banyan::node {
@@ -348,6 +349,7 @@ std::size_t Connection::memory_bytes() const {
   return sizeof(Connection) + input_capacity() + output_.memory_bytes() + session_.name.capacity() +
          session_.library_name.capacity() + session_.library_version.capacity() +
          (state == nullptr ? 0 : state->memory_bytes()) +
+         (session_.fieldsets == nullptr ? 0 : session_.fieldsets->memory_bytes()) +
          (waits ? state->waiter->words.memory_bytes() : 0);
 }
 

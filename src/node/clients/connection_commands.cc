@@ -150,6 +150,7 @@ Result<> reset(Call& call) {
   client->reply_mode = ReplyMode::on;
   client->no_evict = client->no_touch = false;
   client->name.clear();
+  client->fieldsets.reset();
   reset_authentication(node_of(call), *client, client->connection->worker().loop().now());
   call.reply.simple("RESET");
   return {};

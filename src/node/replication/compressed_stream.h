@@ -1,9 +1,9 @@
 // Streams that compress one direction of a replication link with Zstandard.
 //
-// How it works A replica asks with REPLCONF capa zstd. Before its reply to PSYNC, the primary then
-//              sends the line kCompressionMark, and everything after it is one endless frame. Each
-//              write is flushed, so compression delays nothing, and later writes still refer to
-//              earlier ones.
+// How it works A replica asks with REPLCONF banyan-compression zstd. Before its reply to PSYNC, the
+//              primary then sends the line kCompressionMark, and everything after it is one endless
+//              frame. Each write is flushed, so compression delays nothing, and later writes still
+//              refer to earlier ones.
 // Threads      The loop's. The streams cannot be detached.
 // Failure      Input that is not such a frame is an error of read().
 #pragma once

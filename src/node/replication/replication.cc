@@ -46,7 +46,7 @@ replication::ReplicaLink::Settings Replication::link_settings() const {
           .password = s.replication.primary_password,
           .version = std::string(replication::kValkeyVersionAnnounced),
           .load_from_socket = true,
-          .wants_compression = s.replication.compression,
+          .wants_compression = s.replication.compression != config::Compression::no,
           .epoch_min = quorum_.epoch_min(),
           .acks_at_once = quorum_.is_on(),
           .acks_disk = quorum_.is_on() && quorum_.acks_disk(),
@@ -65,7 +65,7 @@ void Replication::on_settings() {
   lease_.on_settings();
   replicas_.refresh_policy();
   // The handshake decides about compression, and the next link resumes where this one ends.
-  const bool wants = node_.settings().replication.compression;
+  const bool wants = node_.settings().replication.compression != config::Compression::no;
   if (std::exchange(wants_compression_, wants) != wants && is_link_up())
     upstream_.on(link::Closed{"repl-compression has changed"});
 }

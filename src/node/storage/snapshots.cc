@@ -133,8 +133,9 @@ std::string Snapshots::path() const {
 RdbWalk::Options Snapshots::options() const {
   const config::Settings& s = node_.settings();
   RdbWalk::Options options;
-  options.encoding.compression =
-      s.persistence.rdb_compression ? persist::Compression::lzf : persist::Compression::off;
+  options.encoding.compression = s.persistence.rdb_compression != config::Compression::no
+                                     ? persist::Compression::lzf
+                                     : persist::Compression::off;
   options.encoding.checksum = s.persistence.rdb_checksum;
   options.encoding.format = s.persistence.rdb_format;
   options.info = node_.rdb_info(kind_ == Kind::base);

@@ -111,6 +111,11 @@ void RdbCheck::complain(const Error& error) {
 // A writer may have left the checksum out, which is a zero in its place.
 Result<> RdbCheck::say_sum(const std::string& path) {
   if (loader_.version() < persist::kRdbVersionWithChecksum) return {};
+  if (loader_.is_compressed()) {
+    console_.say("[offset {}] RDB file is compressed: only the checksums of its frame apply.",
+                 end());
+    return {};
+  }
   std::uint64_t sum = 0;
   TRY(const std::unique_ptr<File> file, console_.files.open_read(path));
   TRY_DO(file->seek(end() - sizeof sum));

@@ -100,11 +100,9 @@ class Salvage final : public persist::RdbSink {
 
 // The version that the head claims; the newest where there is no head.
 Result<int> version_of(Files& files, const std::string& path) {
-  std::string head(persist::kRdbHeaderBytes, '\0');
-  TRY(const std::unique_ptr<File> file, files.open_read(path));
-  TRY(const std::size_t count, file->read(head.data(), head.size()));
+  TRY(const std::string head, persist::read_rdb_start(files, path));
   persist::RdbParser parser;
-  Bytes input = Bytes(head).substr(0, count);
+  Bytes input = head;
   TRY_IN([[maybe_unused]] const persist::RdbItem* const item, parser.next(input),
          path + " does not begin with an RDB header");
   return persist::known_rdb_version(parser.version());

@@ -1,6 +1,7 @@
 #include "protocols/active/site_rules.h"
 
 #include "base/crc.h"
+#include "commands/collections/list_handlers.h"
 #include "commands/keys.h"
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
@@ -209,6 +210,10 @@ std::string hashes_of(Call& call, const values::ListView& list) {
     removed = {{{0, kept.first}, {kept.first + kept.count, size - kept.first - kept.count}}};
   } else if (name == "lset") {
     removed[0] = clamp_range(number(2), number(2), size);
+  } else if (name == "lmovem") {
+    const auto options = collections::move_options(call).value_or(collections::MoveOptions{});
+    const std::size_t count = options.count_of(size);
+    removed[0] = {options.from == encodings::ListEnd::head ? 0 : size - count, count};
   } else {
     const bool has_count = name == "lmpop"
                                ? number(last) > 0
@@ -269,6 +274,29 @@ Result<> change_list(Call& call, const Rules&) {
   call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + places)});
   log(call, words);
   log_if_gone(call, words[1]);
+  return {};
+}
+
+// The handler logs a push and a pop, in either order.
+Result<> move_elements(Call& call, const Rules&) {
+  const store::Entry* const source = find_list(call, call.key());
+  if (source == nullptr) return run_handler(call);
+  const values::ListView list(source->body());
+  std::size_t length = list.size();
+  const std::string hashes = hashes_of(call, list);
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  const std::vector<Words> all = all_logged(call);
+  call.effects().take_back();
+  // Deletions of keys that had expired come first, and stay in the log.
+  for (const Words& words : std::span(all).last(2)) {
+    if (words[0].ends_with("POP"))
+      call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + hashes)});
+    else if (words[1] == call.arg(1))
+      length += words.size() - 2;
+    log(call, words);
+  }
+  log_if_gone(call, call.arg(1));
   return {};
 }
 
@@ -411,6 +439,8 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
       {pop_members, " spop "},
       {move_member, " smove "},
       {set_deadline, " expire expireat pexpire pexpireat "},
+      {move_elements, " blmovem lmovem "},
+      {write_whole, " himport|set "},
       {refuse, " swapdb "},
       {add_entry, " xadd "},
       {trim_stream, " xtrim "},

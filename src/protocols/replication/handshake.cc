@@ -50,6 +50,9 @@ State step_after(State step, const LinkSettings& settings) {
       if (!settings.version.empty()) return State::version_sent;
       [[fallthrough]];
     case State::version_sent:
+      if (settings.wants_compression) return State::compression_sent;
+      [[fallthrough]];
+    case State::compression_sent:
     case State::none:
     case State::connect:
     case State::connecting:
@@ -61,6 +64,13 @@ State step_after(State step, const LinkSettings& settings) {
       break;
   }
   return State::psync_sent;
+}
+
+// Earlier releases compress for `capa zstd`, which Valkey 9.2 answers in another format. Every
+// server stops at the first option that it does not know. Redis lacks `version` and Valkey lacks
+// `rdb-no-compress`, so only Banyan reads the last option.
+SendCommand old_request_for_compression(const LinkSettings& settings) {
+  return {{"REPLCONF", "version", settings.version, "rdb-no-compress", "0", "capa", "zstd"}};
 }
 
 // A replica that has become a primary has a new replication id. A server that does not know PSYNC
@@ -142,6 +152,7 @@ Handshake::Result read_full_resync(const std::string& line, const Handshake::Con
 
 void Handshake::begin(Actions& out) {
   step_ = State::ping_sent;
+  has_used_old_word_ = false;
   out.emplace_back(SendCommand{{"PING"}});
 }
 
@@ -161,10 +172,15 @@ Handshake::Result Handshake::on_reply(const std::string& line, const Context& no
           out);
       return Failed{line};
     }
-    const char* what = step_ == State::port_sent   ? "listening-port"
-                       : step_ == State::ip_sent   ? "ip-address"
-                       : step_ == State::capa_sent ? "capa"
-                                                   : "version";
+    if (step_ == State::compression_sent && !std::exchange(has_used_old_word_, true)) {
+      out.emplace_back(old_request_for_compression(session_));
+      return GoesOn{};
+    }
+    const char* what = step_ == State::port_sent      ? "listening-port"
+                       : step_ == State::ip_sent      ? "ip-address"
+                       : step_ == State::capa_sent    ? "capa"
+                       : step_ == State::version_sent ? "version"
+                                                      : "banyan-compression";
     say(Level::notice,
         fmt::format("The primary {} does not accept REPLCONF {}; continuing without it: {}",
                     host_and_port(node.primary), what, clean_cause(line)),
@@ -219,7 +235,6 @@ void Handshake::send_step(State step, const Context& node, Actions& out) const {
     for (const Extension extension : all_extensions())
       capa.words.insert(capa.words.end(), {"capa", std::string(extension)});
     if (!session_.wants_file) capa.words.insert(capa.words.begin() + 1, {"capa", "eof"});
-    if (session_.wants_compression) capa.words.insert(capa.words.end(), {"capa", "zstd"});
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     if (const quorum::History& own = node.safekeeping.history(); !own.line.empty()) {
@@ -237,6 +252,8 @@ void Handshake::send_step(State step, const Context& node, Actions& out) const {
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "version", session_.version}});
+  } else if (step == State::compression_sent) {
+    out.emplace_back(SendCommand{{"REPLCONF", "banyan-compression", "zstd"}});
   }
 }
 

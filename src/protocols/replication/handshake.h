@@ -65,6 +65,7 @@ class Handshake {
 
   LinkSettings session_;
   LinkState step_ = LinkState::ping_sent;
+  bool has_used_old_word_ = false;     // to ask for compression
   HandOver hand_over_ = HandOver::no;  // never more than `asked`
 };
 

@@ -24,6 +24,7 @@ enum class LinkState : std::uint8_t {
   ip_sent,
   capa_sent,
   version_sent,
+  compression_sent,
   psync_sent,
   awaiting_snapshot,
   receiving_snapshot,

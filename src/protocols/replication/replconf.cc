@@ -41,6 +41,13 @@ Result<> set_version(const std::string& value, ReplicaProfile& profile) {
   return {};
 }
 
+Result<> set_compression(const std::string& value, ReplicaProfile& profile) {
+  if (!equals_ignoring_case(value, "zstd"))
+    return fail("Unsupported banyan-compression method: " + printable(value));
+  profile.capa_zstd = true;
+  return {};
+}
+
 Result<> set_rdb_only(Bytes value, ReplicaProfile& profile) {
   if (value != "0" && value != "1") return fail("value is out of range, must be between 0 and 1");
   profile.rdb_only = value == "1";
@@ -66,7 +73,8 @@ void set_capa(Bytes value,
   for (const Extension extension : all_extensions())
     if (equals_ignoring_case(value, extension)) profile.extensions.insert(extension);
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
-  if (equals_ignoring_case(value, "zstd")) profile.capa_zstd = true;
+  // Our earlier releases send this word after `history`. Valkey means another format by it.
+  if (equals_ignoring_case(value, "zstd") && profile.capa_history) profile.capa_zstd = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
   if (value.starts_with("has=")) profile.history = quorum::History::parse(value.substr(4));
@@ -113,6 +121,8 @@ Result<ReplConfOutcome> apply_replconf(const std::vector<std::string>& words,
       set_capa(value, profile);
     } else if (option == "version") {
       TRY_DO(set_version(value, profile));
+    } else if (option == "banyan-compression") {
+      TRY_DO(set_compression(value, profile));
     } else if (option == "rdb-only") {
       TRY_DO(set_rdb_only(value, profile));
     } else if (option == "rdb-filter-only") {

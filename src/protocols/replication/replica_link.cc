@@ -24,6 +24,7 @@ bool ReplicaLink::wants_lines() const {
     case State::ip_sent:
     case State::capa_sent:
     case State::version_sent:
+    case State::compression_sent:
     case State::psync_sent:
     case State::awaiting_snapshot:
       return true;
@@ -62,6 +63,7 @@ void ReplicaLink::tick(Instant now, Actions& out) {
     case State::ip_sent:
     case State::capa_sent:
     case State::version_sent:
+    case State::compression_sent:
     case State::psync_sent:
       if (!is_silent(now)) return;
       say(Level::warning,
@@ -261,6 +263,7 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
     case State::ip_sent:
     case State::capa_sent:
     case State::version_sent:
+    case State::compression_sent:
       say(Level::warning,
           fmt::format("The connection to the primary {} broke during the handshake: {}",
                       host_and_port(*primary_), why),

@@ -2,7 +2,8 @@
 // or takes a full snapshot, follows the stream, and starts again after any failure.
 //
 //   none --TopologyChanged--> connect --> connecting --> ping_sent --> [auth_sent] --> port_sent
-//    --> [ip_sent] --> capa_sent --> [version_sent] --> psync_sent --+CONTINUE--> streaming
+//    --> [ip_sent] --> capa_sent --> [version_sent] --> [compression_sent] --> psync_sent
+//   psync_sent --+CONTINUE--> streaming
 //   psync_sent --+FULLRESYNC or SYNC--> awaiting_snapshot --> receiving_snapshot
 //    --> loading_snapshot --> streaming            any state --failure--> connect
 //

@@ -25,6 +25,8 @@ const char* to_string(State state) {
       return "capa_sent";
     case State::version_sent:
       return "version_sent";
+    case State::compression_sent:
+      return "compression_sent";
     case State::psync_sent:
       return "psync_sent";
     case State::awaiting_snapshot:
@@ -53,6 +55,7 @@ const char* role_name(State state) {
     case State::ip_sent:
     case State::capa_sent:
     case State::version_sent:
+    case State::compression_sent:
     case State::psync_sent:
       return "handshake";
     case State::awaiting_snapshot:

@@ -42,7 +42,7 @@ bool holds_data(Files& files, const std::string& path) {
   std::string start(6, '\0');
   const auto file = files.open_read(path);
   return file && (*file)->read(start.data(), start.size()) &&
-         (start == "REDIS0" || start == "VALKEY");
+         (start == "REDIS0" || start == "VALKEY" || start.starts_with("VCS\1"));
 }
 
 }  // namespace

@@ -103,6 +103,7 @@ bool is_plain_default(std::vector<std::string> words, bool has_password) {
 
 void add_users(std::span<const std::string> lines, config::Security& security, Configuration& to) {
   security.users.clear();
+  security.roles.clear();
   for (const std::string& line : lines) {
     if (!to.users_to.empty()) {
       to.users += line + '\n';
@@ -110,7 +111,9 @@ void add_users(std::span<const std::string> lines, config::Security& security, C
     }
     config::RawLine user;
     user.words = words_of_user(line);
-    if (!is_plain_default(user.words, !security.password.empty()))
+    if (line.starts_with("role "))
+      security.roles.push_back(std::move(user));
+    else if (!is_plain_default(user.words, !security.password.empty()))
       security.users.push_back(std::move(user));
   }
 }

@@ -157,14 +157,21 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
 
 Result<> examine_users(std::span<const std::string> lines) {
   const commands::Registry registry(users::catalog());
-  const users::Grammar grammar{.registry = registry};
+  users::RightsByName roles;  // ACL LIST has them before the users
+  const users::Grammar grammar{.registry = registry, .roles = &roles};
   for (const std::string& line : lines) {
     const std::vector<std::string> words = words_of_user(line);
-    if (const Result<> read = users::Rights(grammar).change(std::span(words).subspan(1), grammar);
-        !read)
+    const bool is_role = line.starts_with("role ");
+    const auto rules = std::span(words).subspan(1);
+    users::Rights rights(grammar);
+    const Result<> read =
+        is_role ? rights.change_role(rules, grammar) : rights.change(rules, grammar);
+    if (!read)
       return fail(fmt::format(
-          "Banyan would refuse the rules of the user {}: {}. Change them with ACL SETUSER first.",
-          words.front(), read.error().text()));
+          "Banyan would refuse the rules of the {} {}: {}. Change them with ACL {} first.",
+          is_role ? "role" : "user", words.front(), read.error().text(),
+          is_role ? "SETROLE" : "SETUSER"));
+    if (is_role) roles.emplace(words.front(), std::move(rights));
   }
   return {};
 }

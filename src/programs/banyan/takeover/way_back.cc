@@ -18,19 +18,30 @@ namespace {
 
 using RulesByName = std::map<std::string, std::vector<std::string>>;
 
-Result<RulesByName> rules_of(RemoteServer& server) {
+// `keyword` is "user " or "role ".
+Result<RulesByName> rules_of(RemoteServer& server, Bytes keyword) {
   TRY(const std::vector<std::string> lines, users_of(server));
   RulesByName users;
   for (const std::string& line : lines) {
     const std::vector<std::string> words = words_of_user(line);
-    if (!words.empty()) users[words[0]].assign(words.begin() + 1, words.end());
+    if (line.starts_with(keyword) && !words.empty())
+      users[words[0]].assign(words.begin() + 1, words.end());
   }
   return users;
 }
 
 Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
-  TRY(const RulesByName wanted, rules_of(ours));
-  TRY(const RulesByName present, rules_of(redis));
+  TRY(const RulesByName roles, rules_of(ours, "role "));
+  TRY(const RulesByName present_roles, rules_of(redis, "role "));
+  TRY(const RulesByName wanted, rules_of(ours, "user "));
+  TRY(const RulesByName present, rules_of(redis, "user "));
+  for (const auto& [name, rules] : roles) {
+    std::vector<std::string> command{"ACL",       "SETROLE",       name,     "clearselectors",
+                                     "resetkeys", "resetchannels", "alldbs", "-@all"};
+    command.insert(command.end(), rules.begin(), rules.end());
+    if (const auto set = redis.ask(command); !set)
+      return fail(fmt::format("Redis refuses the role {}: {}", name, set.error().text()));
+  }
   for (const auto& [name, rules] : wanted) {
     std::vector<std::string> command{"ACL", "SETUSER", name, "reset"};
     command.insert(command.end(), rules.begin(), rules.end());
@@ -39,6 +50,8 @@ Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
   }
   for (const auto& [name, rules] : present)
     if (!wanted.contains(name)) TRY_DO(redis.ask({"ACL", "DELUSER", name}));
+  for (const auto& [name, rules] : present_roles)
+    if (!roles.contains(name)) TRY_DO(redis.ask({"ACL", "DELROLE", name}));
   if (has_file) TRY_DO(redis.ask({"ACL", "SAVE"}));
   return {};
 }

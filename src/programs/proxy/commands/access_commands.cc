@@ -178,6 +178,7 @@ void run_reset(const Call& call) {
   client.transaction().end_multi();
   client.transaction().forget_watch(client.login().router());
   client.unsubscribe_all();
+  client.fieldsets = {};
   client.connection().facts().name.clear();
   client.replies().set_mode(ReplyMode::on);
   client.login().log_out();

@@ -119,7 +119,7 @@ void run_acl(const Call& call) {
   const std::string verb = lower(call.words()[1]);
   if (users == nullptr || verb == "cat" || verb == "genpass")
     return forward(call.client, call.request);
-  if (verb != "whoami" && verb != "list" && verb != "users" && verb != "load")
+  if (verb != "whoami" && verb != "list" && verb != "users" && verb != "roles" && verb != "load")
     return call.reply_error(
         fmt::format("ERR ACL {} is not supported by this proxy. Its users come from {}; edit that "
                     "file and run ACL LOAD",
@@ -127,9 +127,16 @@ void run_acl(const Call& call) {
   if (call.words().size() != 2) return call.reply_arity("acl|" + verb);
   if (verb == "whoami") return call.reply_bulk(call.client.login().user());
   if (verb == "load") return load_users(call.client);
-  std::string out = fmt::format("*{}\r\n", users->all().size());
-  for (const auto& [name, user] : users->all())
-    append_bulk(out, verb == "list" ? user->line() : name);
+  std::vector<std::string> texts;
+  if (verb == "list") {
+    texts = users->lines();
+  } else if (verb == "roles") {
+    for (const auto& [name, role] : users->roles()) texts.push_back(name);
+  } else {
+    for (const auto& [name, user] : users->all()) texts.push_back(name);
+  }
+  std::string out = fmt::format("*{}\r\n", texts.size());
+  for (const std::string& text : texts) append_bulk(out, text);
   call.reply(out);
 }
 

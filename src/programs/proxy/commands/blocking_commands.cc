@@ -27,7 +27,8 @@ std::uint64_t fingerprint(const client::CommandFacts& facts, Words words, const 
   std::vector<Bytes> parts(words.begin(), words.end());
   parts[0] = facts.name;
   parts[find_timeout(facts, words)] = {};
-  if (facts.name != "blmove" && facts.name != "brpoplpush" && facts.name != "xreadgroup") {
+  if (!facts.name.starts_with("blmove") && facts.name != "brpoplpush" &&
+      facts.name != "xreadgroup") {
     std::vector<std::size_t> keys;  // they are adjacent
     find_keys(facts, words, keys);
     if (!keys.empty()) std::ranges::sort(std::span(parts).subspan(keys[0], keys.size()));

@@ -6,6 +6,7 @@
 #include "programs/proxy/commands/acl_commands.h"
 #include "programs/proxy/commands/channel_commands.h"
 #include "programs/proxy/commands/client_commands.h"
+#include "programs/proxy/commands/import_commands.h"
 #include "programs/proxy/commands/info_command.h"
 #include "programs/proxy/commands/proxy_command.h"
 #include "programs/proxy/commands/script_commands.h"
@@ -78,6 +79,7 @@ constexpr OwnCommand kTable[] = {
     {.name = "exec", .run = run_exec, .least = 1, .most = 1, .ends_transaction = true},
     {.name = "failover", .run = refuse_here, .least = 1},
     {.name = "hello", .run = run_hello, .least = 1, .is_alone = true, .skips_auth = true},
+    {.name = "himport", .run = run_himport, .least = 2},
     closing("host:", refuse_http),
     {.name = "info", .run = run_info, .least = 1},
     {.name = "monitor", .run = refuse_here, .least = 1},

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "client/refusal.h"
+#include "programs/proxy/commands/import_commands.h"
 #include "programs/proxy/commands/script_commands.h"
 #include "programs/proxy/core/forwarding.h"
 #include "resp/request_writer.h"
@@ -159,7 +160,9 @@ void queue_command(const Call& call, bool is_for_servers) {
     transaction.refuse();
     return call.reply_error("ERR the transaction is too large for a proxy");
   }
-  const std::string wrong = transaction.add(call.client.login().router(), words, is_for_servers);
+  const std::string wrong = is_import(call.request) ? queue_import(call, transaction)
+                                                    : transaction.add(call.client.login().router(),
+                                                                      words, is_for_servers);
   if (!wrong.empty()) return call.reply_error(wrong);
   note_queued_script(call, transaction);
   if (call.client.login().backend().prefix != nullptr)

@@ -77,7 +77,7 @@ void Client::close() {
 
 std::size_t Client::held_bytes() {
   return input_.held().size() + connection_.held_bytes() + replies_.held_bytes() +
-         (wait != nullptr ? wait->held_bytes : 0) +
+         (wait != nullptr ? wait->held_bytes : 0) + fieldsets.memory_bytes() +
          (transaction_.is_in_multi() ? transaction_.queued().bytes() : 0) +
          (subscriptions_ != nullptr ? subscriptions_->held_bytes() : 0);
 }

@@ -21,6 +21,7 @@
 #include <memory>
 #include <set>
 
+#include "commands/fieldsets.h"
 #include "programs/proxy/core/connection.h"
 #include "programs/proxy/core/login.h"
 #include "programs/proxy/core/reply_queue.h"
@@ -95,6 +96,7 @@ class Client {
     std::uint64_t fingerprint = 0;
     std::uint64_t receipt_number = 0;  // 0 if there is no such command
   } unanswered;
+  commands::Fieldsets fieldsets;  // import_commands.h
 
  private:
   Connection connection_;

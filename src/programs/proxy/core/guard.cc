@@ -21,7 +21,7 @@ std::string Guard::check(std::span<const Bytes> words, const client::CommandFact
     if (std::string denial = find_denial(*user_, user_file_->registry(), words); !denial.empty())
       return denial;
   // The limits do not apply to commands that log in or end a transaction.
-  if (facts != nullptr && facts->changes_connection) return {};
+  if (facts != nullptr && facts->changes_connection && facts->name != "himport|set") return {};
   all_.clear();
   for (const Meters::Found* const found : {&of_address_, &of_user_})
     for (const auto& meter : *found) all_.push_back(meter.get());

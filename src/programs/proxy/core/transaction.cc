@@ -16,7 +16,8 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   std::string wrong;
   if (facts != nullptr && !client::has_right_arity(*facts, words.size())) {
     wrong = fmt::format("ERR wrong number of arguments for '{}' command", facts->name);
-  } else if (!is_for_servers || (facts != nullptr && facts->changes_connection)) {
+  } else if (!is_for_servers ||
+             (facts != nullptr && facts->changes_connection && facts->name != "himport|set")) {
     wrong = fmt::format("ERR {} cannot be part of a transaction through a proxy", upper(words[0]));
   } else if (facts != nullptr && client::concerns_all_servers(*facts) && !router.has_one_group()) {
     wrong = fmt::format("ERR {} concerns all servers, but a transaction runs on only one",
@@ -43,10 +44,15 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
 }
 
 void Transaction::load_first(Bytes script) {
-  const std::string command = resp::encode_command({"SCRIPT", "LOAD", script});
-  if (preface_count_ == UINT8_MAX || preface_.contains(command)) return;
+  send_first(resp::encode_command({"SCRIPT", "LOAD", script}));
+}
+
+bool Transaction::send_first(Bytes command) {
+  if (preface_.contains(command)) return true;
+  if (preface_count_ == UINT8_MAX) return false;
   preface_ += command;
   ++preface_count_;
+  return true;
 }
 
 client::Command Transaction::take_command() {

@@ -21,6 +21,9 @@ class Transaction {
   // The server gets the script ahead of MULTI. It is too late for that once EXEC has answered
   // NOSCRIPT, because the other commands have run by then.
   void load_first(Bytes script);
+  // The same for any encoded command, unless it is there already. Returns false if there are too
+  // many.
+  bool send_first(Bytes command);
   void refuse() { is_refused_ = true; }
 
   bool is_refused() const { return is_refused_; }

@@ -28,8 +28,9 @@ UserFile::UserFile(Files& files, std::string path)
 Result<SharedUsers> UserFile::read() const {
   TRY_IN(const std::string text, read_text_file(files_, path_), "ACL file");
   const auto users = std::make_shared<users::Users>(registry_);
-  TRY(users::RightsByName all, users::read_acl_file(text, path_, users->grammar()));
-  for (auto& [name, rights] : all) {
+  TRY(users::Definitions read, users::read_acl_file(text, path_, users->grammar()));
+  users->edit_roles() = std::move(read.roles);
+  for (auto& [name, rights] : read.users) {
     if (rights.limits_databases())
       return fail(fmt::format(
           "{}: the user '{}' is limited to some databases, which the proxy cannot enforce", path_,

@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::size_t kMovableBytes = 128 * 1024;  // the most input that a waiting session holds
 constexpr std::size_t kFactWords = 13;  // the words that precede the channels and CLIENT commands
-constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with a digit for its Way
+// A channel begins with a digit for its Way.
+constexpr char kTracking = 't', kDurability = 'd', kFieldset = 'f';
 
 std::int64_t read_number(Bytes word) { return parse_int(word).value_or(0); }
 
@@ -41,6 +42,12 @@ Access read_access(Words words, std::uint64_t id) {
   return access;
 }
 
+// The name comes after the fields.
+void resume_fieldset(Client& client, const client::Words& named) {
+  if (named.empty()) return;
+  (void)client.fieldsets.prepare(named.back(), std::vector<Bytes>(named.begin(), named.end() - 1));
+}
+
 // This process may have read another file of users than its predecessor.
 bool may_subscribe(const Login& login, Channels::Way way, Bytes name) {
   const users::User* const user = login.guard() != nullptr ? login.guard()->user() : nullptr;
@@ -54,7 +61,8 @@ bool may_subscribe(const Login& login, Channels::Way way, Bytes name) {
 bool may_move(Client& client) {
   const Connection& connection = client.connection();
   return client.transaction().is_idle() && !connection.is_ending() && !connection.is_evicted() &&
-         client.input().held().size() <= kMovableBytes && !connection.stream().is_encrypted();
+         client.input().held().size() + client.fieldsets.memory_bytes() <= kMovableBytes &&
+         !connection.stream().is_encrypted();
 }
 
 bool may_leave(Client& client) {
@@ -86,6 +94,11 @@ std::string describe_for_successor(Client& client) {
   for (const client::Words& command : access.tracking)
     words.push_back(write_marked(kTracking, command));
   if (access.writer != 0) words.push_back(write_marked(kDurability, access.durability));
+  for (const auto& [name, fieldset] : client.fieldsets.all()) {
+    client::Words named = fieldset.fields;
+    named.push_back(name);
+    words.push_back(write_marked(kFieldset, named));
+  }
   std::string out;
   resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
   return out;
@@ -107,7 +120,8 @@ void resume_from_predecessor(Client& client, Words words) {
   if (client.login().access().is_tracking()) client.tracking().on_forgotten();
   if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
   for (const Bytes word : words.subspan(kFactWords)) {
-    if (word[0] == kTracking || word[0] == kDurability) continue;
+    if (word[0] == kFieldset) resume_fieldset(client, read_marked(word));
+    if (word[0] == kTracking || word[0] == kDurability || word[0] == kFieldset) continue;
     const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
     if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
     client.subscriptions().add({way, std::string(word.substr(1))});
