@@ -55,7 +55,7 @@ TEST_F(ConfigTest, get_answers_several_names_and_patterns_once_each) {
   EXPECT_EQ(pairs[0], NameAndValue("maxmemory", "1048576"));
   for (const char* name : {"maxmemory-policy", "maxmemory-clients", "bind", "replicaof", "slaveof"})
     EXPECT_TRUE(has(pairs, name)) << name;
-  EXPECT_EQ(pairs.size(), 9u);
+  EXPECT_EQ(pairs.size(), 10u);
   EXPECT_EQ(config.get(std::vector<std::string>{"MAXMEMORY"})[0].first, "MAXMEMORY");
 }
 

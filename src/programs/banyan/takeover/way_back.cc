@@ -93,14 +93,30 @@ Result<> check_libraries(RemoteServer& ours, RemoteServer& redis) {
   return {};
 }
 
+// Each set of rules is tried on a role without users, which is deleted again.
+Result<> check_roles(RemoteServer& ours, RemoteServer& redis) {
+  const std::string trial = "banyan-takeover-trial";
+  TRY(const RulesByName wanted, rules_of(ours, "role "));
+  for (const auto& [name, rules] : wanted) {
+    std::vector<std::string> command{"ACL", "SETROLE", trial};
+    command.insert(command.end(), rules.begin(), rules.end());
+    if (const auto set = redis.ask(command); !set)
+      return fail(fmt::format("Redis refuses the role {}: {}", name, set.error().text()));
+    TRY_DO(redis.ask({"ACL", "DELROLE", trial}));
+  }
+  return {};
+}
+
 // Each set of rules is tried on a disabled user, which is deleted again.
 Result<> check_users(RemoteServer& ours, RemoteServer& redis) {
   const std::string trial = "banyan-takeover-trial";
-  TRY(const RulesByName wanted, rules_of(ours));
+  TRY(const RulesByName wanted, rules_of(ours, "user "));
   Result<> outcome;
   for (const auto& [name, rules] : wanted) {
     std::vector<std::string> command{"ACL", "SETUSER", trial, "reset"};
     command.insert(command.end(), rules.begin(), rules.end());
+    // The roles are carried over later, and check_roles() tries their rules.
+    if (command.back().starts_with("role=")) command.pop_back();
     command.emplace_back("off");
     if (const auto set = redis.ask(command); !set && outcome)
       outcome = fail(fmt::format("Redis refuses the user {}: {}", name, set.error().text()));
@@ -114,6 +130,7 @@ Result<> check_users(RemoteServer& ours, RemoteServer& redis) {
 
 Result<> examine_refusals(RemoteServer& ours, RemoteServer& redis) {
   TRY_DO(check_libraries(ours, redis));
+  TRY_DO(check_roles(ours, redis));
   return check_users(ours, redis);
 }
 
