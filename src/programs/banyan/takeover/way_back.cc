@@ -18,19 +18,30 @@ namespace {
 
 using RulesByName = std::map<std::string, std::vector<std::string>>;
 
-Result<RulesByName> rules_of(RemoteServer& server) {
+// `keyword` is "user " or "role ".
+Result<RulesByName> rules_of(RemoteServer& server, Bytes keyword) {
   TRY(const std::vector<std::string> lines, users_of(server));
   RulesByName users;
   for (const std::string& line : lines) {
     const std::vector<std::string> words = words_of_user(line);
-    if (!words.empty()) users[words[0]].assign(words.begin() + 1, words.end());
+    if (line.starts_with(keyword) && !words.empty())
+      users[words[0]].assign(words.begin() + 1, words.end());
   }
   return users;
 }
 
 Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
-  TRY(const RulesByName wanted, rules_of(ours));
-  TRY(const RulesByName present, rules_of(redis));
+  TRY(const RulesByName roles, rules_of(ours, "role "));
+  TRY(const RulesByName present_roles, rules_of(redis, "role "));
+  TRY(const RulesByName wanted, rules_of(ours, "user "));
+  TRY(const RulesByName present, rules_of(redis, "user "));
+  for (const auto& [name, rules] : roles) {
+    std::vector<std::string> command{"ACL",       "SETROLE",       name,     "clearselectors",
+                                     "resetkeys", "resetchannels", "alldbs", "-@all"};
+    command.insert(command.end(), rules.begin(), rules.end());
+    if (const auto set = redis.ask(command); !set)
+      return fail(fmt::format("Redis refuses the role {}: {}", name, set.error().text()));
+  }
   for (const auto& [name, rules] : wanted) {
     std::vector<std::string> command{"ACL", "SETUSER", name, "reset"};
     command.insert(command.end(), rules.begin(), rules.end());
@@ -39,6 +50,8 @@ Result<> carry_users(RemoteServer& ours, RemoteServer& redis, bool has_file) {
   }
   for (const auto& [name, rules] : present)
     if (!wanted.contains(name)) TRY_DO(redis.ask({"ACL", "DELUSER", name}));
+  for (const auto& [name, rules] : present_roles)
+    if (!roles.contains(name)) TRY_DO(redis.ask({"ACL", "DELROLE", name}));
   if (has_file) TRY_DO(redis.ask({"ACL", "SAVE"}));
   return {};
 }
@@ -80,14 +93,30 @@ Result<> check_libraries(RemoteServer& ours, RemoteServer& redis) {
   return {};
 }
 
+// Each set of rules is tried on a role without users, which is deleted again.
+Result<> check_roles(RemoteServer& ours, RemoteServer& redis) {
+  const std::string trial = "banyan-takeover-trial";
+  TRY(const RulesByName wanted, rules_of(ours, "role "));
+  for (const auto& [name, rules] : wanted) {
+    std::vector<std::string> command{"ACL", "SETROLE", trial};
+    command.insert(command.end(), rules.begin(), rules.end());
+    if (const auto set = redis.ask(command); !set)
+      return fail(fmt::format("Redis refuses the role {}: {}", name, set.error().text()));
+    TRY_DO(redis.ask({"ACL", "DELROLE", trial}));
+  }
+  return {};
+}
+
 // Each set of rules is tried on a disabled user, which is deleted again.
 Result<> check_users(RemoteServer& ours, RemoteServer& redis) {
   const std::string trial = "banyan-takeover-trial";
-  TRY(const RulesByName wanted, rules_of(ours));
+  TRY(const RulesByName wanted, rules_of(ours, "user "));
   Result<> outcome;
   for (const auto& [name, rules] : wanted) {
     std::vector<std::string> command{"ACL", "SETUSER", trial, "reset"};
     command.insert(command.end(), rules.begin(), rules.end());
+    // The roles are carried over later, and check_roles() tries their rules.
+    if (command.back().starts_with("role=")) command.pop_back();
     command.emplace_back("off");
     if (const auto set = redis.ask(command); !set && outcome)
       outcome = fail(fmt::format("Redis refuses the user {}: {}", name, set.error().text()));
@@ -101,6 +130,7 @@ Result<> check_users(RemoteServer& ours, RemoteServer& redis) {
 
 Result<> examine_refusals(RemoteServer& ours, RemoteServer& redis) {
   TRY_DO(check_libraries(ours, redis));
+  TRY_DO(check_roles(ours, redis));
   return check_users(ours, redis);
 }
 
