@@ -63,8 +63,9 @@ TEST_F(Sorting, a_server_gets_only_the_wanted_part_of_a_command) {
   take({"DEL", "in", "out"});
   take({"RENAME", "in", "out"});
   take({"LMOVE", "in", "out", "RIGHT", "LEFT"});
+  take({"LMOVEM", "in", "out", "LEFT", "LEFT", "EXACTLY", "3", "BULK"});
   take({"SET", "out", "1"});
-  EXPECT_EQ(output.passed, (Texts{"MSET in 2", "DEL in", "DEL in", "RPOP in"}));
+  EXPECT_EQ(output.passed, (Texts{"MSET in 2", "DEL in", "DEL in", "RPOP in", "LPOP in 3"}));
   EXPECT_TRUE(unsure.is_empty());
 }
 

@@ -122,9 +122,11 @@ def test_users_keep_their_rights_and_places(nodes: Nodes):
     proxy = start_proxy(nodes, url_of(server), "--acl-file", str(users), "--max-clients", "3")
     app, other = proxy.client(), proxy.client()
     assert app.call("AUTH", "app", "secret") == "OK"
+    other.call("HIMPORT", "PREPARE", "person", "name")
     last = replace(proxy)
     try:
         wait_until(lambda: proxy.process.poll() == 0, "both clients have left the first process")
+        assert other.call("HIMPORT", "SET", "ann", "person", "Ann") == "OK"
         assert app.call("ACL", "WHOAMI") == b"app" and app.call("GET", "app:1") is None
         assert error_of(app, "GET", "k").startswith("NOPERM")
         assert other.call("ACL", "WHOAMI") == b"default"
