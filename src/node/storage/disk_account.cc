@@ -3,9 +3,6 @@
 #include <algorithm>
 
 #include "node/clients/worker.h"
-#include "node/storage/aof.h"
-#include "node/storage/eviction.h"
-#include "node/storage/snapshots.h"
 
 namespace banyan::node {
 namespace {
@@ -35,7 +32,7 @@ void DiskAccount::on_settings() {
 
 DiskAccount::Own DiskAccount::own() const {
   return {.spool = static_cast<std::int64_t>(spool_.disk_bytes()),
-          .unfinished_file = node_.snapshots().file_bytes().value_or(0),
+          .unfinished_file = facts_.file_bytes.value_or(0),
           .finished_files = snapshot_bytes_ + aof_bytes_};
 }
 
@@ -48,7 +45,9 @@ void DiskAccount::note(DiskSpace space, const Own& own) {
 }
 
 // The spool's thread measures, so that the files which the spool has closed are gone by then.
-void DiskAccount::tick() {
+void DiskAccount::tick(const Facts& facts) {
+  facts_ = facts;
+  aof_bytes_ = facts.aof_bytes.value_or(aof_bytes_);
   const config::Settings& settings = node_.settings();
   if (!settings.memory.is_automatic && settings.replication.backlog_disk_bytes == 0 &&
       spool_.disk_bytes() == 0)
@@ -57,8 +56,6 @@ void DiskAccount::tick() {
   if (is_measuring_ || now < next_measurement_) return;
   is_measuring_ = true;
   next_measurement_ = now + kMeasurementPeriod;
-  if (node_.aof().is_complete())
-    aof_bytes_ = static_cast<std::int64_t>(node_.aof().figures().bytes);
   const auto space = std::make_shared<DiskSpace>();
   spool_.thread().offload([space, &files = node_.env().files(),
                            directory = directory_] { *space = files.disk_space(directory); },
@@ -70,34 +67,34 @@ void DiskAccount::tick() {
 }
 
 void DiskAccount::on_file_over(std::optional<std::int64_t> bytes, bool replaces_snapshot) {
+  facts_.file_bytes.reset();
   has_tried_ = true;
   has_failed_ = !bytes;
   ++changes_;
   next_measurement_ = Instant{};
   if (!bytes) return;
   last_file_bytes_ = *bytes;
-  data_at_last_file_ = node_.eviction().counted_bytes();
+  data_at_last_file_ = facts_.data_bytes;
   if (replaces_snapshot) available_ += std::exchange(snapshot_bytes_, *bytes) - *bytes;
 }
 
 std::int64_t DiskAccount::likely_file_bytes() const {
-  return last_file_bytes_ +
-         std::max<std::int64_t>(node_.eviction().counted_bytes() - data_at_last_file_, 0);
+  return last_file_bytes_ + std::max<std::int64_t>(facts_.data_bytes - data_at_last_file_, 0);
 }
 
 // New values may be harder to compress than those of the last file.
 std::int64_t DiskAccount::room_for_spool() const {
   const config::Persistence& settings = node_.settings().persistence;
   const std::int64_t usable = available_ - size_ / Spool::kFreeShare;
-  const std::int64_t file = std::max(likely_file_bytes(), node_.eviction().counted_bytes());
+  const std::int64_t file = std::max(likely_file_bytes(), facts_.data_bytes);
   const bool is_expected = settings.append_only || !settings.save_points.empty() || has_tried_ ||
-                           node_.snapshots().file_bytes().has_value();
+                           facts_.file_bytes.has_value();
   // Nothing is kept free for a file that nobody has asked for, and that would not fit anyway.
   return is_expected || file <= available_ ? usable - file : usable;
 }
 
 std::int64_t DiskAccount::shortfall() const {
-  if (size_ == 0 || (!has_failed_ && !node_.snapshots().file_bytes())) return 0;
+  if (size_ == 0 || (!has_failed_ && !facts_.file_bytes)) return 0;
   return std::max<std::int64_t>(likely_file_bytes() + own().spool - available_, 0);
 }
 

@@ -9,6 +9,8 @@
 // Failure      If the disk cannot be measured, the last figures stay.
 #pragma once
 
+#include <optional>
+
 #include "node/storage/spool.h"
 
 namespace banyan::node {
@@ -19,7 +21,12 @@ class DiskAccount {
 
   // Measures `dir` if it is another one. That blocks on the disk.
   void on_settings();
-  void tick();
+  struct Facts {
+    std::int64_t data_bytes = 0;             // in memory
+    std::optional<std::int64_t> file_bytes;  // so far, if a file is being written
+    std::optional<std::int64_t> aof_bytes;   // if the append-only file is in use
+  };
+  void tick(const Facts& facts);
   // `bytes` is empty if the file could not be written.
   void on_file_over(std::optional<std::int64_t> bytes, bool replaces_snapshot);
 
@@ -45,6 +52,7 @@ class DiskAccount {
 
   Node& node_;
   Spool& spool_;
+  Facts facts_;  // of the last tick
   std::string directory_;
   std::int64_t size_ = 0, room_ = 0;
   std::int64_t available_ = 0;  // for the spool and the next file together

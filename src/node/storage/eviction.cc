@@ -9,7 +9,6 @@
 #include "node/clients/metrics.h"
 #include "node/log/log_history.h"
 #include "node/storage/active_expiry.h"
-#include "node/storage/transit.h"
 #include "resp/by_server.h"
 
 namespace banyan::node {
@@ -41,13 +40,12 @@ Eviction::Eviction(Node& node, unsigned workers)
   for (unsigned w = 0; w < workers; ++w) shares_.emplace_back(node.keyspace().database_count());
 }
 
-void Eviction::on_settings() {
+void Eviction::on_settings(const DiskAccount& disk) {
   const config::Persistence& files = node_.settings().persistence;
   machine_.files = files.append_only           ? Machine::Files::append_only
                    : files.save_points.empty() ? Machine::Files::none
                                                : Machine::Files::snapshots;
-  node_.transit().disk().on_settings();
-  machine_.disk = disk_room();
+  machine_.disk = disk_room(disk);
   budget_ = memory_budget(settings(), machine_);
   const std::int64_t limit = budget_.limit;
   guard_.set_total(settings().is_automatic || settings().budget_bytes != 0 ? budget_.total : 0,
@@ -72,8 +70,7 @@ void Eviction::on_settings() {
 
 // Other programs may fill the disk for a moment. That stops the growth of the data, but costs keys
 // only when a snapshot has failed for it.
-std::int64_t Eviction::disk_room() const {
-  const DiskAccount& disk = node_.transit().disk();
+std::int64_t Eviction::disk_room(const DiskAccount& disk) const {
   const std::int64_t before = machine_.disk;
   std::int64_t room = disk.room();
   if (!settings().is_automatic || before == 0 || room == 0) return room;

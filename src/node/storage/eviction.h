@@ -22,6 +22,7 @@
 #include "data/store/eviction_pool.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
+#include "node/storage/disk_account.h"
 #include "node/storage/memory_budget.h"
 #include "node/storage/memory_guard.h"
 
@@ -38,7 +39,7 @@ class Eviction final : public dispatch::MemoryLimit {
   void tick();
   void stop() { node_.env().main_loop().cancel(std::exchange(next_slice_, TimerId::none)); }
   // Alone on the node, when all workers exist.
-  void on_settings();
+  void on_settings(const DiskAccount& disk);
   // `maxmemory` has changed: warns if more is in use, and begins to evict.
   void on_new_limit();
   // Until memory is below the limit again, keys go in an order that is the same on all servers.
@@ -50,7 +51,7 @@ class Eviction final : public dispatch::MemoryLimit {
   // The machine or the container has another size. on_settings() must follow.
   void set_machine_memory(std::int64_t bytes) { machine_.memory = bytes; }
   // Whether on_settings() would derive the limit from another room on the disk.
-  bool has_disk_changed() const { return disk_room() != machine_.disk; }
+  bool has_disk_changed(const DiskAccount& disk) const { return disk_room(disk) != machine_.disk; }
   // They change only in large steps.
   Loans loans(std::int64_t clients_bytes, const Loans& present) const;
 
@@ -90,7 +91,7 @@ class Eviction final : public dispatch::MemoryLimit {
   bool is_in_charge(Instant now) const;  // this node may evict keys and refuse writes
   bool is_enforced(Instant now) const { return budget_.limit != 0 && is_in_charge(now); }
   bool is_exhausted(Instant now) const { return guard_.is_exhausted() && is_in_charge(now); }
-  std::int64_t disk_room() const;
+  std::int64_t disk_room(const DiskAccount& disk) const;
   std::int64_t excess() const;  // negative: so many bytes are free
   Round evict(dispatch::Dispatcher& dispatcher, std::int64_t excess);
   std::int64_t reclaim_hidden(dispatch::Dispatcher& dispatcher);

@@ -40,7 +40,6 @@ void Transit::on_turn() {
 
 void Transit::tick() {
   spool_.tick();
-  disk_.tick();
   review();
 }
 

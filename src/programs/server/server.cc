@@ -220,13 +220,13 @@ void Server::apply_limits() {
   }
 }
 
-// Alone on the node.
+// This function and the next run alone on the node.
 void Server::apply_budget() {
-  eviction_.on_settings();
+  transit_.disk().on_settings();
+  eviction_.on_settings(transit_.disk());
   lend_memory(eviction_.loans(client_memory_.total(), {}));
 }
 
-// Alone on the node.
 void Server::lend_memory(const Loans& loans) {
   loans_ = loans;
   const std::int64_t for_clients = settings().memory.clients_max;
@@ -407,7 +407,12 @@ void Server::tick() {
   active_expiry_.tick(main_worker());
   eviction_.tick();
   transit_.tick();
-  if (settings().memory.is_automatic && eviction_.has_disk_changed())
+  DiskAccount::Facts facts;
+  facts.data_bytes = eviction_.counted_bytes();
+  facts.file_bytes = snapshots_->file_bytes();
+  if (aof_.is_complete()) facts.aof_bytes = static_cast<std::int64_t>(aof_.figures().bytes);
+  transit_.disk().tick(facts);
+  if (settings().memory.is_automatic && eviction_.has_disk_changed(transit_.disk()))
     follow_machine("The free room on the disk of 'dir'");
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
