@@ -85,7 +85,7 @@ class OperatorWorld {
       if (!line.contains("killed") && !line.contains("request was not sent")) note("  " + line);
     };
     const auto outcome = kubernetes::run_pass(
-        {world_.env(outside_), api, wire, {.image = "first"}, log, {}}, "shop");
+        {world_.env(outside_), api, wire, {.image = own_image_}, log, {}}, "shop");
     if (effects_left > 0) ++passes_;
     if (effects_left <= 0) answers_.reset();
     stage_.pause(effects_left <= 0 || !outcome ? 100ms : outcome->pause);
@@ -158,14 +158,25 @@ class OperatorWorld {
     settle();
   }
 
+  std::vector<std::int64_t> generations() {
+    std::vector<std::int64_t> all;
+    for (const auto& [name, set] : kubernetes_.all(kubernetes::kStatefulSet))
+      all.push_back(at(set, "metadata.generation").integer);
+    return all;
+  }
+
+  // The operator leaves the image of the servers, or comes to it.
+  void upgrade_operator() {
+    const std::vector<std::int64_t> before = generations();
+    change({{"image", image_}});
+    own_image_ = own_image_ == image_ ? "next" : image_;
+    wait_for_whole_pass();
+    settle();
+    if (generations() != before) stage_.fail("an upgrade of the operator changes pinned pods");
+  }
+
   // A simulated server uses two mebibytes, so this limit would leave it no room.
   void mistype_memory() {
-    const auto generations = [this] {
-      std::vector<std::int64_t> all;
-      for (const auto& [name, set] : kubernetes_.all(kubernetes::kStatefulSet))
-        all.push_back(at(set, "metadata.generation").integer);
-      return all;
-    };
     const std::vector<std::int64_t> before = generations();
     change({{"memory", "1Mi"}});
     wait_for_reason("Blocked", "allowEviction");
@@ -414,6 +425,7 @@ class OperatorWorld {
       is_settled = !is_open || left == 1 || world_.rng().below(3) != 0;
       if (is_settled) settle();
     }
+    upgrade_operator();
     if (!is_ephemeral_) mistype_memory();
     for (int left = 3; left > 0 && !stage_.is_over(); --left) suffer();
     if (world_.rng().below(2) == 0) scale_to_zero_and_back();
@@ -437,6 +449,7 @@ class OperatorWorld {
   int last_number_ = 0;
 
   // Of the operator.
+  std::string own_image_ = "first";
   std::optional<kubernetes::Answers> answers_;
   int writes_ = 0, requests_ = 0, passes_ = 0;  // the last are those in which it was not killed
 
