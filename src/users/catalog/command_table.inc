@@ -69,7 +69,7 @@ constexpr CommandSpec kCluster[] = {
     {.name = "cluster|getkeysinslot", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {4}, .flags = Flag{16777472}},
     {.name = "cluster|getslotmigrations", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {2}, .flags = Flag{17181966600}},
     {.name = "cluster|help", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {2}, .flags = Flag{384}},
-    {.name = "cluster|info", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {2}, .flags = Flag{17179869568}},
+    {.name = "cluster|info", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {2}, .flags = Flag{17196646784}},
     {.name = "cluster|keyslot", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {3}, .flags = Flag{256}},
     {.name = "cluster|links", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {2}, .flags = Flag{17179869440}},
     {.name = "cluster|meet", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {-4}, .flags = Flag{17232298248}},
