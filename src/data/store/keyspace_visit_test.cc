@@ -88,7 +88,8 @@ TEST(KeyspaceVisitTest, hidden_tables_are_neither_listed_nor_counted) {
   Keyspace keyspace({.slots = true, .secret = {1, 2}});
   for (int i = 0; i < 300; ++i) insert(keyspace, "{b}" + std::to_string(i));
   for (const char* text : {"{c}1", "{c}2", "{a}1"}) insert(keyspace, text);
-  const auto expect_visible = [&](std::vector<TableRange> hidden, std::set<std::string> wanted) {
+  const auto expect_visible = [&](std::vector<TableRange> hidden,
+                                  const std::set<std::string>& wanted) {
     keyspace.hide(std::move(hidden));
     const VisibleKeys visible(keyspace, 0);
     std::set<std::string> listed, scanned, picked;
