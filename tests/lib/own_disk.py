@@ -35,8 +35,8 @@ def mount_small_disk(folder: Path, size: int) -> bool:
     folder.mkdir()
     with image.open("wb") as file:
         file.truncate(size)
-    steps = (["mkfs.ext4", "-q", "-m", "0", "-N", "256", "-O", "^has_journal", image],
-             ["mount", "-o", "loop", image, folder])
+    steps = (["mkfs.ext4", "-q", "-m", "0", "-N", "256", "-O", "^has_journal", str(image)],
+             ["mount", "-o", "loop", str(image), str(folder)])
     try:
         return (libc.unshare(NEW_MOUNTS) == 0
                 and libc.mount(None, b"/", None, ALL_PRIVATE, None) == 0
