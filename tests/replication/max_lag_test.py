@@ -102,8 +102,8 @@ def test_a_connection_that_is_stuck_in_one_direction_is_replaced(nodes: Nodes):
                "it is noticed", 30)
     link.resume()
     wait_until(lambda: replica.call("EXISTS", "late"), "the write arrives", 30)
-    stats = primary.info("stats")
-    assert (stats["sync_full"], stats["sync_partial_ok"]) == ("1", "1")
+    wait_until(lambda: primary.info("stats")["sync_partial_ok"] == "1", "the replica resumes", 30)
+    assert primary.info("stats")["sync_full"] == "1"
 
 
 def test_writers_that_wait_learn_of_a_new_role(nodes: Nodes):
