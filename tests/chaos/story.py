@@ -99,12 +99,14 @@ def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[f
 
 
 def span_of(deployment: Deployment, story: Story) -> float | None:
-    """The bound holds for each failover, so it is checked where there can be only one."""
+    """The bound holds for each failover, so it is checked where there can be only one. If all
+    copies stop together, there is none, and only their files survive."""
     failures = [blow for blow in story.blows if blow.name not in ("slow-link", "congested-link")]
     if not deployment.plan.has("lag-bound") or len(failures) + len(story.operations) > 1 or \
             any(not blow.isolates or len(blow.primaries) != 1 for blow in failures):
         return None
-    return setups.LAG_BOUND_S
+    groups = [group for site in deployment.sites for group in site.groups]
+    return None if any(story.has_wiped(group.servers) for group in groups) else setups.LAG_BOUND_S
 
 
 def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> Allowance:
