@@ -87,7 +87,7 @@ struct Policy {
 
   bool restricted = false;
   WriteLease lease = {};
-  // With primary-max-lag, writers wait from this time on, until it is extended or `replicas_lag`.
+  // With primary-max-lag, writers wait after this time. They get an error if `replicas_lag` is set.
   WriteLease lag_lease = {};
   // The time at which a replica's lag will exceed replica-max-lag, unless it hears from its primary
   // before then.

@@ -128,16 +128,45 @@ def floor_of(text: bytes) -> int:
     return int(text.partition(b"@")[2] or 0)
 
 
-def test_sentinels_promote_a_replica_outside_the_bound_only_when_forced(nodes: Nodes):
-    group = Group(nodes, **{"primary-max-lag": 1000, "primary-lease": 0})
-    primary, best, slow = group.data
-    leave_behind(primary, slow, "old")
-    written = primary.offset()
+def wait_for_floor_of_sentinels(group: Group) -> None:
+    written = group.data[0].offset()
 
     def knows_floor(sentinel: Node) -> bool:
         flat = sentinel.call("SENTINEL", "MASTER", "g")
         return floor_of(dict(zip(flat[::2], flat[1::2])).get(b"lag-floor", b"")) >= written
     wait_until(lambda: all(map(knows_floor, group.sentinels)), "the write is below the floor", 30)
+
+
+def test_a_primary_that_restarts_below_the_floor_waits_for_the_absent_replica(nodes: Nodes):
+    group = Group(nodes, **{"primary-max-lag": 1000, "primary-lease": 0})
+    primary, best, slow = group.data
+    for sentinel in group.sentinels:
+        sentinel.call("SENTINEL", "SET", "g", "down-after-milliseconds", 60_000)
+    leave_behind(primary, slow, "saved")
+    primary.call("SAVE")
+    wait_writable(primary, "unsaved")
+    wait_for_floor_of_sentinels(group)
+    best.pause()
+    primary.kill()
+    primary.start()
+    slow.resume()
+    wait_until(lambda: "It accepts no writes until" in primary.log(), "it gives its reason", SWITCH)
+    wait_until(lambda: slow.error_of("EXISTS", "saved").startswith("no ")
+               and slow.call("EXISTS", "saved") == 1, "the slow replica follows it", SWITCH)
+    wait_refusing(primary)
+    best.resume()
+    wait_until(lambda: group.named(0) == group.addresses[1], "the best one is promoted", SWITCH)
+    assert best.call("GET", "unsaved") == b"v"
+
+
+test_a_primary_that_restarts_below_the_floor_waits_for_the_absent_replica.limit_s = 120
+
+
+def test_sentinels_promote_a_replica_outside_the_bound_only_when_forced(nodes: Nodes):
+    group = Group(nodes, **{"primary-max-lag": 1000, "primary-lease": 0})
+    primary, best, slow = group.data
+    leave_behind(primary, slow, "old")
+    wait_for_floor_of_sentinels(group)
     best.pause()
     primary.kill()
     slow.resume()

@@ -61,6 +61,7 @@ class LagScenario {
   Result<> watch(Duration length);
   void write();
   Result<> check_successors();
+  Result<> check_loss(NodeId server);
   Result<> recover();
 
   World world_;
@@ -68,7 +69,7 @@ class LagScenario {
   const NodeId primary_;
   Client writer_;
   std::vector<Write> writes_;  // by the number in their keys
-  bool is_writing_ = true, awaits_reply_ = false;
+  bool is_writing_ = true, awaits_reply_ = false, has_restarted_ = false;
   std::set<NodeId> successors_;
   LagReport report_;
 };
@@ -82,7 +83,10 @@ Result<> LagScenario::play() {
   for (const NodeId server : group_.servers())
     if (server != primary_ && rng.chance(0.6))
       world_.after(draw_up_to(rng, trouble / 2), [=, this] { hinder(server, trouble); });
-  TRY_DO(watch(trouble));
+  const Duration until_saved = draw_up_to(rng, trouble);
+  TRY_DO(watch(until_saved));
+  if (rng.chance(0.5)) (void)group_.call(primary_, {"SAVE"});
+  TRY_DO(watch(trouble - until_saved));
   if (const resp::Value read = group_.call(primary_, {"GET", "first"});
       read.text != "1" && group_.setup().mode != Mode::cluster)  // which may fence its primary
     return fail("The primary does not answer a read: " + read.text);
@@ -91,6 +95,8 @@ Result<> LagScenario::play() {
   const bool is_absent = best && rng.chance(0.6);
   if (is_absent) isolate({*best});
   TRY_DO(watch(kAbsence));
+  if (has_restarted_ && group_.call(primary_, {"SET", "again", "1"}).text == "OK")
+    TRY_DO(check_loss(primary_));
   report_.has_waited = is_absent && successors_.empty() && group_.servers().size() == 3;
   return recover();
 }
@@ -136,6 +142,7 @@ void LagScenario::fail_primary() {
     default:
       // What it takes after its restart is no part of the history that is checked.
       is_writing_ = false;
+      has_restarted_ = true;
       world_.crash(primary_, CrashKind::kill);
       world_.after(draw_up_to(world_.rng(), 500ms), [this] { world_.restart(primary_); });
   }
@@ -184,24 +191,29 @@ Result<> LagScenario::check_successors() {
   for (const NodeId server : group_.servers()) {
     if (server == primary_ || !group_.leads(server) || !successors_.insert(server).second) continue;
     is_writing_ = false;
-    std::set<std::int64_t> kept;
-    find_server(world_, server)->keyspace().for_each(0, [&](store::Entry& entry) {
-      if (const auto number = parse_int(entry.key().substr(3))) kept.insert(*number);
-    });
-    std::optional<Instant> first_lost;
-    Instant last_sent{};
-    for (std::size_t number = 0; number < writes_.size(); ++number) {
-      const Write& each = writes_[number];
-      if (!each.acknowledged || kept.contains(static_cast<std::int64_t>(number))) continue;
-      ++report_.lost;
-      if (!first_lost) first_lost = each.acknowledged;
-      last_sent = each.sent;
-    }
-    if (first_lost && last_sent - *first_lost > group_.setup().bound)
-      return fail(fmt::format("The promotion of {} loses the writes of {} ms; the bound is {} ms.",
-                              ip_of(server), (last_sent - *first_lost) / 1ms,
-                              group_.setup().bound / 1ms));
+    TRY_DO(check_loss(server));
   }
+  return {};
+}
+
+Result<> LagScenario::check_loss(NodeId server) {
+  std::set<std::int64_t> kept;
+  find_server(world_, server)->keyspace().for_each(0, [&](store::Entry& entry) {
+    if (const auto number = parse_int(entry.key().substr(3))) kept.insert(*number);
+  });
+  std::optional<Instant> first_lost;
+  Instant last_sent{};
+  for (std::size_t number = 0; number < writes_.size(); ++number) {
+    const Write& each = writes_[number];
+    if (!each.acknowledged || kept.contains(static_cast<std::int64_t>(number))) continue;
+    ++report_.lost;
+    if (!first_lost) first_lost = each.acknowledged;
+    last_sent = each.sent;
+  }
+  if (first_lost && last_sent - *first_lost > group_.setup().bound)
+    return fail(fmt::format("The primary {} has lost the writes of {} ms; the bound is {} ms.",
+                            ip_of(server), (last_sent - *first_lost) / 1ms,
+                            group_.setup().bound / 1ms));
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include "node/clients/pause.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
+#include "node/replication/replication.h"
 #include "protocols/quorum/lag_floor.h"
 
 namespace banyan::node {
@@ -59,6 +60,7 @@ void BoundedLag::tick() {
 
 std::optional<std::int64_t> BoundedLag::best_confirmed() const {
   std::optional<std::int64_t> best;
+  if (node_.replication().guardian().is_below_floor()) return best;
   for (const auto& [id, feed] : replicas_.all())
     if (feed->core().could_lead()) best = std::max(best.value_or(0), feed->core().acked());
   return best;
@@ -69,7 +71,8 @@ void BoundedLag::publish() {
   Worker& main = node_.main_worker();
   const Instant before = std::exchange(published_until_, core_.writes_until());
   policy.lag_lease.set(published_until_);
-  // The clock is read afterwards, so it is past any deadline at which a worker has held a client.
+  // A worker may have held clients at the old deadline until it saw the new one. The clock is read
+  // after the change, so that this case is never missed.
   bool has_news = published_until_ > before && before <= main.loop().precise_now();
   if (const bool refuses = core_.state() == State::refusing; policy.replicas_lag != refuses) {
     has_news = true;
@@ -79,7 +82,11 @@ void BoundedLag::publish() {
     });
   }
   if (has_news) retry_paused_clients(node_);
-  const std::optional<std::int64_t> offset = core_.floor();
+  // After a restart, Sentinels must keep the former floor until this node has been checked by it.
+  Replication& replication = node_.replication();
+  const bool may_lack =
+      replication.lease().is_in_doubt() || replication.guardian().is_below_floor();
+  const std::optional<std::int64_t> offset = may_lack && !floor_ ? std::nullopt : core_.floor();
   const std::scoped_lock lock(mutex_);
   if (!offset) floor_.reset();
   if (offset && (!floor_ || floor_->offset != *offset))

@@ -1,5 +1,8 @@
 #include "node/replication/guardian.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "node/log/log_history.h"
@@ -92,6 +95,7 @@ void Guardian::tick() {
   release_writes();
   remember_members();
   await_members();
+  await_absent();
   if (is_restored_ && stored_.membership().members().empty()) end_restore();
 }
 
@@ -139,6 +143,41 @@ void Guardian::hear_of_loading(const replication::Address& member) {
   membership.see_member(member, now());
   const quorum::Tenure held = core_.tenure(node_.log_history().describe_alone(), now());
   if (held == quorum::Tenure::blank && !was_copied_ && !lease_.is_in_doubt()) lease_.restart(true);
+}
+
+// It has accepted no write since its start, and nobody has given it an order.
+bool Guardian::has_only_restarted() const {
+  const quorum::Tenure held = core_.tenure(node_.log_history().describe_alone(), now());
+  return !node_.policy().is_replica &&
+         (held == quorum::Tenure::restarted || held == quorum::Tenure::blank);
+}
+
+void Guardian::hear_of_floor(const quorum::Position& floor) {
+  if (!has_started_ || has_lacked_floor_ || !has_only_restarted() ||
+      node_.log_history().describe_alone().contains(floor))
+    return;
+  has_lacked_floor_ = true;
+  absent_ = stored_.membership().members();
+  await_absent();
+  std::vector<std::string> names;
+  std::ranges::transform(absent_, std::back_inserter(names), replication::host_and_port);
+  if (!names.empty())
+    node_.logger().warning(
+        "This primary has lost more writes in its restart than primary-max-lag allows. It accepts "
+        "no writes until {} has connected, which may have them. To give them up, send this server "
+        "REPLICAOF NO ONE.",
+        fmt::join(names, " and "));
+}
+
+// A member that has more makes this primary step down when it connects.
+void Guardian::await_absent() {
+  if (absent_.empty()) return;
+  if (!has_only_restarted()) return absent_.clear();
+  core_.on_given_way(now());
+  for (const auto& [id, feed] : replicas_.all())
+    if (feed->core().state() == replication::ReplicaFeed::State::online)
+      std::erase(absent_,
+                 replication::Address{feed->core().ip(), feed->core().profile().listening_port});
 }
 
 void Guardian::on_copied() {

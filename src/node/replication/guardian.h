@@ -44,6 +44,8 @@ class Guardian {
   void on_copied();
   // A Sentinel reports that this member is loading its files.
   void hear_of_loading(const replication::Address& member);
+  // A Sentinel reports the lag floor that it has from before this primary's restart.
+  void hear_of_floor(const quorum::Position& floor);
   // This node has become a replica of that primary.
   void on_follow(const replication::Address& primary);
 
@@ -51,6 +53,8 @@ class Guardian {
   bool is_restored() const { return is_restored_; }
   // The loading members for which this primary waits, as in MemberSurvey::loading().
   const std::string& awaited() const { return awaited_; }
+  // Whether this primary has restarted below that floor, and some member may still have reached it.
+  bool is_below_floor() const { return !absent_.empty(); }
   quorum::Tenure tenure() const;  // alone on the node
   // The replicas for which this primary has stepped down. No replica in the list has all the writes
   // of an earlier one and more.
@@ -66,6 +70,8 @@ class Guardian {
   void release_writes();
   void remember_members();
   void await_members();
+  bool has_only_restarted() const;
+  void await_absent();
   void end_restore();
 
   Node& node_;
@@ -75,6 +81,8 @@ class Guardian {
   StoredMembers stored_;
   MemberSurvey survey_;
   std::string awaited_;
+  std::vector<replication::Address> absent_;  // see is_below_floor()
+  bool has_lacked_floor_ = false;
   bool was_watched_ = false, may_hide_group_ = false;  // according to the loaded files
   Restored::Origin origin_ = Restored::Origin::saved;
   bool has_started_ = false, is_restored_ = false, was_copied_ = false;

@@ -54,6 +54,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   const QuorumGroup& quorum() const { return quorum_; }
   PrimaryLease& lease() { return lease_; }
   const BoundedLag& bounded_lag() const { return bounded_lag_; }
+  BoundedLag& bounded_lag() { return bounded_lag_; }
   PlannedFailover& failover() { return failover_; }
   const PlannedFailover& failover() const { return failover_; }
   Replicas& replicas() { return replicas_; }

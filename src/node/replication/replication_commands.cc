@@ -185,6 +185,19 @@ Result<> tell_floor(Call& call) {
   return {};
 }
 
+Result<> hear_of_floor(Call& call) {
+  const std::optional<quorum::Position> floor = quorum::Position::parse(call.arg(2));
+  if (!floor) return fail("invalid lag floor");
+  Node& node = node_of(call);
+  node.env().main_loop().post([&node, former = *floor] {
+    const Worker::Inside inside(node.main_worker());
+    node.replication().guardian().hear_of_floor(former);
+    node.replication().bounded_lag().look();
+  });
+  call.reply.ok();
+  return {};
+}
+
 Result<> hear_of_loading(Call& call) {
   const std::int64_t port = parse_int(call.arg(3)).value_or(0);
   if (port <= 0 || port > 65535) return fail("invalid port");
@@ -202,6 +215,7 @@ Result<> hear_of_loading(Call& call) {
 Result<> lease(Call& call) {
   if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
   if (call.size() == 2 && call.is(1, "floor")) return tell_floor(call);
+  if (call.size() == 3 && call.is(1, "floor")) return hear_of_floor(call);
   if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
   if (call.is(1, "loading")) return hear_of_loading(call);
   const auto voters = parse_int(call.arg(2)), stamp = parse_int(call.arg(3));
@@ -361,7 +375,7 @@ constexpr CommandSpec kTable[] = {
      .group = Group::server,
      .arity = at_least(2),
      .flags = kAdmin | Flag::stale | Flag::no_multi,
-     .syntax = "sentinel-id voters stamp | PEER | FLOOR | LOADING host port",
+     .syntax = "sentinel-id voters stamp | PEER | FLOOR [position] | LOADING host port",
      .run = lease},
     {.name = "psync",
      .summary =

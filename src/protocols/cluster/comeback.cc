@@ -28,8 +28,14 @@ bool is_coming(const Node& node, const State& state, Instant now) {
   return !node.loaded_at || node.answered_at < *node.loaded_at + kOffsetsKnown;
 }
 
+// Only this replica may still have the writes that primary-max-lag has promised to keep.
+bool is_missed(const Node& node, const State& state) {
+  return state.is_below_own_floor && state.data.lag && node.primary == state.id &&
+         !node.has(kNoFailover) && node.answered_at == Instant{};
+}
+
 bool may_have_more(const Node& node, const State& state, Instant now) {
-  if (is_coming(node, state, now)) return true;
+  if (is_coming(node, state, now) || is_missed(node, state)) return true;
   return is_working_replica(node, state) &&
          (node.answered_at == Instant{} || node.offset > state.data.offset);
 }
@@ -76,6 +82,21 @@ const Node* find_better_replica(const State& state) {
     return each.second.primary == state.id && each.second.offset > heir->offset;
   });
   return is_outdone ? nullptr : heir;
+}
+
+void await_missed(Step& step) {
+  State& state = step.state;
+  for (auto& [id, node] : state.nodes) {
+    if (step.real >= state.comeback_until || !is_missed(node, state)) continue;
+    state.comeback_until = step.real + kComebackMax;
+    if (step.real < node.load_logged_until) continue;
+    node.load_logged_until = step.real + kComplaintPause;
+    step.log(Level::warning,
+             fmt::format("This primary has lost more writes in its restart than primary-max-lag "
+                         "allows, and waits for its replica {}, which may have them. To give them "
+                         "up, set primary-max-lag to 0 on this node.",
+                         node.label()));
+  }
 }
 
 void tell_own_failure(Step& step) {
@@ -144,6 +165,7 @@ std::string describe_wait(const State& state, Instant now) {
 void run_comeback(Step& step) {
   State& state = step.state;
   if (state.is_ok) state.comeback_until = {};
+  await_missed(step);
   state.awaits_replicas = waits_for_replicas(step);
   if (state.awaits_replicas)
     for (auto& [id, node] : state.nodes)

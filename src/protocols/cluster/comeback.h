@@ -13,8 +13,8 @@
 // that it has failed itself, and voters of ours vote for any replica of a primary that is behind.
 //
 // Invariants   A primary waits for at most kComebackMax after its start, or after a replica has
-//              last said that it is loading. One that is behind serves no slot; afterwards it waits
-//              like one that has had no majority.
+//              last said that it is loading, unless it is below its lag floor (lag_floor.h). One
+//              that is behind serves no slot; afterwards it waits like one that has had no majority.
 // Threads      None.
 // Failure      If no replica takes over within ten seconds, the primary writes to its log which
 //              command the operator must send, and repeats that once a minute.

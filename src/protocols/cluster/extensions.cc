@@ -29,6 +29,7 @@ enum class ExtensionType : std::uint16_t {
   unsaved = 0x425d,  // a bitmap of slots
   copy = 0x425e,     // the age and the history of a replica's data
   floor = 0x425f,    // of a primary with primary-max-lag
+  receivers_floor = 0x4260,
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -149,6 +150,11 @@ void write_extensions(Writer& out, const Gossip& gossip) {
   if (gossip.floor)
     write_extension(out, ExtensionType::floor,
                     gossip.floor->replid.empty() ? "" : gossip.floor->text());
+  if (gossip.receivers_floor != 0) {
+    Writer data;
+    data.number(gossip.receivers_floor);
+    write_extension(out, ExtensionType::receivers_floor, data.bytes());
+  }
   if (!gossip.ended.empty()) {
     Writer data;
     for (const NodeId& id : gossip.ended) data.bytes(id.text());
@@ -168,12 +174,12 @@ void write_extensions(Writer& out, const Gossip& gossip) {
 std::uint16_t count_extensions(const Gossip& gossip) {
   const auto labels = std::ranges::count_if(
       kLabels, [&](const LabelKind& each) { return !(gossip.labels.*each.label).empty(); });
-  return static_cast<std::uint16_t>(static_cast<std::size_t>(labels) + gossip.forgotten.size() +
-                                    (gossip.labels.client_port != 0) +
-                                    (gossip.labels.client_tls_port != 0) + !gossip.shard.is_none() +
-                                    is_special(gossip) + !gossip.ended.empty() +
-                                    !gossip.unsaved.empty() + gossip.copy.has_value() +
-                                    gossip.floor.has_value() + group(gossip.open_slots).size());
+  return static_cast<std::uint16_t>(
+      static_cast<std::size_t>(labels) + gossip.forgotten.size() +
+      (gossip.labels.client_port != 0) + (gossip.labels.client_tls_port != 0) +
+      !gossip.shard.is_none() + is_special(gossip) + !gossip.ended.empty() +
+      !gossip.unsaved.empty() + gossip.copy.has_value() + gossip.floor.has_value() +
+      (gossip.receivers_floor != 0) + group(gossip.open_slots).size());
 }
 
 Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
@@ -201,6 +207,7 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   if (type == ExtensionType::floor)
     gossip.floor =
         quorum::Position::parse(bytes.substr(0, bytes.find('\0'))).value_or(quorum::Position{});
+  if (type == ExtensionType::receivers_floor) gossip.receivers_floor = data.number<std::uint64_t>();
   if (type == ExtensionType::replica) {
     gossip.priority = static_cast<int>(data.number<std::uint32_t>() & 0x7fffffff);
     const auto feeder = data.id(true);

@@ -50,6 +50,7 @@ struct Gossip {  // of PING, PONG, MEET
   SlotSet unsaved{};  // between servers of ours: see departures.h
   // Of a primary of ours with primary-max-lag: see lag_floor.h. It has no id while it is unknown.
   std::optional<quorum::Position> floor{};
+  std::uint64_t receivers_floor = 0;  // the offset that the receiver has last told as its floor
   // Earlier versions of ours read the zone in the extension that Valkey has for a port. So the
   // zone and the ports have other numbers between our servers.
   bool has_our_numbers = false;
@@ -57,7 +58,7 @@ struct Gossip {  // of PING, PONG, MEET
   bool operator==(const Gossip& other) const {  // in what it says, however it is written
     const auto said = [](const Gossip& g) {
       return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
-                      g.ended, g.unsaved, g.copy, g.floor);
+                      g.ended, g.unsaved, g.copy, g.floor, g.receivers_floor);
     };
     return said(*this) == said(other);
   }

@@ -51,6 +51,9 @@ void tell_floor(Step& step) {
 }
 
 void on_floor(Node& sender, const Gossip& gossip, Step& step) {
+  if (State& state = step.state; step.real < state.comeback_until && state.data.lag &&
+                                 gossip.receivers_floor > state.data.offset)
+    state.is_below_own_floor = state.awaits_replicas = true;
   if (!sender.marks.is_behind) sender.behind_since.reset();
   if (!sender.is_primary()) return sender.floor.reset();
   if (sender.marks.is_behind && !sender.behind_since) {

@@ -3,7 +3,8 @@
 //
 // The primary includes its floor in its gossip. While all its replicas have confirmed the floor,
 // any of them may take over, and the usual pings are enough. Otherwise it pings the voters and its
-// replicas several times within the bound.
+// replicas several times within the bound. The other nodes repeat the floor to the primary, which
+// waits for all its replicas if it has restarted below it (comeback.h).
 //
 // Invariants   A voter votes for a replica below the floor only if a person has ordered the
 //              failover, if the primary hands over all its writes, or if no node of the shard has

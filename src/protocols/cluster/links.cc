@@ -336,6 +336,7 @@ Message gossip(MessageType type, const Node* to, Step& step) {
         body.copy = state.data.told_copy();
       body.ended = state.ended;
       if (state.data.lag) body.floor = state.data.lag->floor;
+      if (to->floor) body.receivers_floor = static_cast<std::uint64_t>(to->floor->offset);
       if (state.data.saved && state.told.primary.is_none())
         body.unsaved = state.told.slots.without(*state.data.saved);
       if (to->primary == state.id) body.open_slots = state.told.open_slots;

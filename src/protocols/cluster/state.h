@@ -254,6 +254,7 @@ struct State {
   std::optional<Behind> behind;
   quorum::Position told_floor{};  // to all voters at once: see lag_floor.h
   Instant floor_told_at{};
+  bool is_below_own_floor = false;  // this primary has restarted with less than its former floor
   Rng rng;
 
  private:

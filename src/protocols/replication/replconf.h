@@ -69,7 +69,7 @@ struct ReplicaProfile {
 };
 
 // A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
-// Other primaries ignore them.
+// Redis, Valkey and earlier versions of Banyan ignore those two words.
 inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
 
 struct Ack {

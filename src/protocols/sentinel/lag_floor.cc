@@ -60,6 +60,13 @@ void ask_sentinel_for_floor(const Group& group, Peer& sentinel, Step& step) {
                            step.out);
 }
 
+void tell_former_floors(const Group& group, Peer& primary, Step& step) {
+  if (!has_bound(primary)) return;
+  for (const quorum::Position& floor : group.floors)
+    primary.commands.send(CommandLink::Request::other,
+                          {command_name(group, primary, "LEASE"), "FLOOR", floor.text()}, step.out);
+}
+
 void on_floor(Group& group, Peer& peer, const resp::Value& reply, Step& step) {
   peer.awaits_floor = false;
   const std::vector<quorum::Position> before = group.floors;
@@ -88,7 +95,8 @@ bool is_below_floor(const Group& group, const Peer& replica) {
 
 void explain_floor(const Group& group, Step& step) {
   for (const Peer& replica : group.replicas) {
-    if (replica.is_down() || !is_below_floor(group, replica)) continue;
+    if (replica.is_down() || replica.info_at <= group.floors_at || !is_below_floor(group, replica))
+      continue;
     step.out.push_back(LogLine{
         Level::warning,
         fmt::format("The replica {0}:{1} is not promoted, because it lacks more writes than "

@@ -17,6 +17,8 @@ namespace banyan::sentinel {
 
 void ask_primary_for_floor(Group& group, Step& step);  // each tick
 void ask_sentinel_for_floor(const Group& group, Peer& sentinel, Step& step);
+// A primary that has restarted may have lost writes that only an absent member has.
+void tell_former_floors(const Group& group, Peer& primary, Step& step);
 void on_floor(Group& group, Peer& peer, const resp::Value& reply, Step& step);
 
 // The floor of the present primary or its predecessor; null if none is known.

@@ -6,6 +6,7 @@
 #include "protocols/quorum/timing.h"
 #include "protocols/quorum/vanishing.h"
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/lag_floor.h"
 #include "protocols/sentinel/loading.h"
 #include "protocols/sentinel/monitoring.h"
 
@@ -64,12 +65,14 @@ void check_route(const Group& group, Peer& peer, Step& step) {
                      step.out);
 }
 
-// A primary that has lost its disk, or ran an earlier version, does not know its members.
-void name_loading_members(const Group& group, Peer& peer, Step& step) {
+// Tells a restarted primary what it must know before a stamp ends its wait. If it has lost its
+// disk, or ran an earlier version, it does not know its members.
+void inform_restarted(const Group& group, Peer& peer, Step& step) {
   using quorum::Tenure;
   if (&peer != &group.primary || !peer.info ||
       (peer.info->tenure != Tenure::blank && peer.info->tenure != Tenure::restarted))
     return;
+  tell_former_floors(group, peer, step);
   for (const Peer& member : group.replicas)
     if (is_awaited(member, step.now))
       peer.commands.send(CommandLink::Request::other,
@@ -80,7 +83,7 @@ void name_loading_members(const Group& group, Peer& peer, Step& step) {
 
 void send(Group& group, Peer& peer, Step& step) {
   Lease& lease = group.lease;
-  name_loading_members(group, peer, step);
+  inform_restarted(group, peer, step);
   check_route(group, peer, step);
   std::int64_t stamp = 0;
   if (may_give(group, peer, step)) {
