@@ -12,9 +12,10 @@ namespace banyan::deploy {
 namespace {
 
 // A server that reports no room derives its limit from the size of the disk.
-std::int64_t disk_of(const Seen& server) {
+Disk disk_of(const Seen& server) {
   const std::int64_t room = server.figure("dir_disk_room");
-  return room > 0 ? room : server.figure("dir_disk_size");
+  const std::int64_t size = server.figure("dir_disk_size");
+  return {.room = room > 0 ? room : size, .size = size};
 }
 
 MemoryLimit present_limit(const Seen& server) {

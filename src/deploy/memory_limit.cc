@@ -12,7 +12,7 @@ bool MemoryLimit::is_tighter_than(const MemoryLimit& before) const {
          evicts > before.evicts || (is_unknown && !before.is_unknown);
 }
 
-MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64_t disk) {
+MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk) {
   const auto value = [&](Bytes name) {
     return values.contains(name) ? std::string(value_in(values, name)) : default_of(name)->value;
   };
@@ -22,9 +22,10 @@ MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64
   memory.budget_bytes = parse_int(value("memory-budget")).value_or(0);
   using Files = node::Machine::Files;
   const Files files = value("appendonly") == "yes" ? Files::append_only
-                      : value("save").empty()      ? Files::none
+                      : value("save").empty()      ? Files::transfers
                                                    : Files::snapshots;
-  const std::int64_t bytes = node::memory_budget(memory, {total, disk, files}).limit;
+  const std::int64_t bytes =
+      node::memory_budget(memory, {total, disk.room, files, disk.size}).limit;
   const std::string policy = value("maxmemory-policy");
   using Evicts = MemoryLimit::Evicts;
   return {

@@ -27,9 +27,12 @@ struct MemoryLimit {
   bool is_tighter_than(const MemoryLimit& before) const;
 };
 
-// `total` is the memory of the server's machine or container, or 0 if that is not known. `disk` is
-// the room on its disk; a server of an early version reports none, and derives its limit as if it
-// had none.
-MemoryLimit limit_of(const SettingValues& values, std::int64_t total, std::int64_t disk = 0);
+struct Disk {
+  std::int64_t room = 0, size = 0;
+};
+
+// `total` is the memory of the server's machine or container, or 0 if that is not known. A server
+// of an early version reports no disk, and derives its limit as if it had none.
+MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk = {});
 
 }  // namespace banyan::deploy

@@ -215,7 +215,8 @@ def test_the_limit_can_follow_from_the_memory_of_the_machine(nodes: Nodes):
     node = nodes.banyan(maxmemory_auto="yes")
     total, derived = figure(node, "total_system_memory"), figure(node, "maxmemory")
     most, twice = (total - 32 * MEGABYTE) / 1.3, (total * 7 / 8 - 32 * MEGABYTE) / 2.3
-    assert abs(derived - min(most, max(twice, figure(node, "dir_disk_room") / 4))) < 100
+    by_disk = min(figure(node, "dir_disk_size") / 4, figure(node, "dir_disk_room") / 2.2)
+    assert abs(derived - min(most, max(twice, by_disk))) < 100
     assert f"iB ({derived} bytes)" in node.log()
     for given, limit in ((total, most), (LIMIT, LIMIT), (0, derived)):
         node.call("CONFIG", "SET", "maxmemory", given)

@@ -30,6 +30,10 @@ def write(node: Node, megabytes: int) -> None:
     run_all(node, [("SET", number, os.urandom(8000)) for number in range(megabytes * 128)])
 
 
+def write_compressible(node: Node, megabytes: int) -> None:
+    run_all(node, [("SET", number, bytes(8000)) for number in range(megabytes * 128)])
+
+
 def saves(node: Node, command: str = "BGSAVE", kind: str = "rdb_bgsave",
           status: str = "rdb_last_bgsave_status") -> bool:
     node.call(command)
@@ -79,13 +83,13 @@ def test_a_stalled_replica_gives_way_to_a_snapshot(nodes: Nodes):
 
 def test_the_derived_limit_counts_free_room_and_the_own_files(nodes: Nodes):
     with small_disk(nodes, 400) as disk:
-        leave_free(disk, 160)
+        leave_free(disk, 88)
         node = nodes.banyan(dir=disk, **CACHE)
         limit = figure(node, "maxmemory")
         assert 39 * MEGABYTE <= limit <= 40 * MEGABYTE
         write(node, 50)
         assert saves(node) and saves(node)
-        assert abs(figure(node.restart(), "maxmemory") - limit) < MEGABYTE
+        assert limit - MEGABYTE < figure(node.restart(), "maxmemory") < limit + 6 * MEGABYTE
         (disk / "others").unlink()
         wait_until(lambda: figure(node, "maxmemory") > 55 * MEGABYTE, "the limit rises", 30)
 
@@ -100,6 +104,55 @@ def test_a_disk_that_others_fill_costs_keys_only_when_a_snapshot_fails(nodes: No
         assert not saves(node)
         wait_until(lambda: node.info()["rdb_last_bgsave_status"] == "ok", "it saves again", 60)
         assert node.call("SET", "a", 1) == "OK" and figure(node, "maxmemory") < 30 * MEGABYTE
+
+
+def test_a_store_with_small_snapshots_keeps_its_limit_on_a_full_disk(nodes: Nodes):
+    with small_disk(nodes, 400) as disk:
+        node = nodes.banyan(dir=disk, **CACHE | {"maxmemory_policy": "noeviction"})
+        write_compressible(node, 45)
+        assert saves(node)
+        leave_free(disk, 40)
+        assert figure(node.restart(), "maxmemory") > 55 * MEGABYTE
+        write_compressible(node, 50)
+        assert saves(node) and node.call("DBSIZE") == 50 * 128
+
+
+def test_a_restart_on_a_disk_that_others_have_filled_costs_no_keys(nodes: Nodes):
+    with small_disk(nodes, 400) as disk:
+        node = nodes.banyan(dir=disk, **CACHE)
+        write(node, 48)
+        assert saves(node)
+        leave_free(disk, 20)
+        node.kill()
+        node.start()
+        assert 48 * MEGABYTE < figure(node, "maxmemory") < 55 * MEGABYTE
+        assert node.call("SET", "a", 1) == "OK" and node.call("DBSIZE") > 47 * 128
+        (disk / "others").unlink()
+
+
+def test_a_server_without_files_needs_room_only_once_it_replicates(nodes: Nodes):
+    with small_disk(nodes, 400) as disk:
+        leave_free(disk, 20)
+        node = nodes.banyan(dir=disk, **CACHE | {"save": ""}, repl_diskless_sync_delay=0)
+        write(node, 40)
+        assert figure(node, "maxmemory") > 55 * MEGABYTE
+        nodes.banyan(save="").follow(node)
+        wait_until(lambda: figure(node, "maxmemory") < 50 * MEGABYTE, "it stops growing", 30)
+        assert node.call("DBSIZE") > 39 * 128
+
+
+def test_small_snapshots_leave_the_backlog_its_room_until_they_grow(nodes: Nodes):
+    with small_disk(nodes, 60) as disk:
+        node = nodes.banyan(dir=disk, save="3600 1", repl_backlog_disk_size="30mb",
+                            repl_diskless_sync_delay=0)
+        write_compressible(node, 45)
+        nodes.banyan(save="").follow(node)
+        assert saves(node)
+        for _ in range(30):
+            write(node, 1)
+        wait_until(lambda: figure(node, "repl_backlog_disk_bytes") > 25 * MEGABYTE, "it is kept")
+        write(node, 45)
+        wait_until(lambda: saves(node), "the backlog gives way", 30)
 
 
 for each in [test for name, test in list(globals().items()) if name.startswith("test_")]:

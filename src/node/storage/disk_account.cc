@@ -47,6 +47,7 @@ void DiskAccount::note(DiskSpace space, const Own& own) {
 // The spool's thread measures, so that the files which the spool has closed are gone by then.
 void DiskAccount::tick(const Facts& facts) {
   facts_ = facts;
+  follow_data();
   aof_bytes_ = facts.aof_bytes.value_or(aof_bytes_);
   const config::Settings& settings = node_.settings();
   if (!settings.memory.is_automatic && settings.replication.backlog_disk_bytes == 0 &&
@@ -66,27 +67,55 @@ void DiskAccount::tick(const Facts& facts) {
                           });
 }
 
-void DiskAccount::on_file_over(std::optional<std::int64_t> bytes, bool replaces_snapshot) {
+// Deleted data are taken to have been like the others.
+void DiskAccount::follow_data() {
+  const std::int64_t data = facts_.data_bytes;
+  if (facts_.file_bytes) check_sample(*facts_.file_bytes);
+  if (!facts_.file_bytes) data_before_file_ = data;
+  const bool is_new = std::exchange(sample_.is_new, false);
+  if (data >= sample_.data_bytes) return;
+  const double share = static_cast<double>(data) / static_cast<double>(sample_.data_bytes);
+  if (!is_new)
+    sample_.file_bytes = static_cast<std::int64_t>(share * static_cast<double>(sample_.file_bytes));
+  sample_.data_bytes = data;
+}
+
+void DiskAccount::check_sample(std::int64_t written_bytes) {
+  if (saving() > 0 && written_bytes > likely_file_bytes()) sample_ = {};
+}
+
+// An append-only file that is larger than its data says nothing about its next base.
+void DiskAccount::on_loaded(std::int64_t data_bytes, bool is_from_aof) {
+  facts_.data_bytes = data_before_file_ = data_bytes;
+  const std::int64_t bytes = is_from_aof ? aof_bytes_ : snapshot_bytes_;
+  if (bytes > 0 && bytes < data_bytes) sample_ = {.file_bytes = bytes, .data_bytes = data_bytes};
+}
+
+void DiskAccount::on_file_over(bool is_complete, std::int64_t bytes, bool replaces_snapshot) {
   facts_.file_bytes.reset();
   has_tried_ = true;
-  has_failed_ = !bytes;
+  has_failed_ = !is_complete;
   ++changes_;
   next_measurement_ = Instant{};
-  if (!bytes) return;
-  last_file_bytes_ = *bytes;
-  data_at_last_file_ = facts_.data_bytes;
-  if (replaces_snapshot) available_ += std::exchange(snapshot_bytes_, *bytes) - *bytes;
+  if (!is_complete) return check_sample(bytes);
+  sample_ = {.file_bytes = bytes, .data_bytes = data_before_file_, .is_new = true};
+  if (replaces_snapshot) available_ += std::exchange(snapshot_bytes_, bytes) - bytes;
+}
+
+// A tenth is held back, because new values may be harder to compress than those of the sample.
+std::int64_t DiskAccount::saving() const {
+  const std::int64_t seen = sample_.data_bytes - sample_.file_bytes;
+  return std::max<std::int64_t>(seen, 0) / 10 * 9;
 }
 
 std::int64_t DiskAccount::likely_file_bytes() const {
-  return last_file_bytes_ + std::max<std::int64_t>(facts_.data_bytes - data_at_last_file_, 0);
+  return std::max(facts_.data_bytes - saving(), sample_.file_bytes);
 }
 
-// New values may be harder to compress than those of the last file.
 std::int64_t DiskAccount::room_for_spool() const {
   const config::Persistence& settings = node_.settings().persistence;
   const std::int64_t usable = available_ - size_ / Spool::kFreeShare;
-  const std::int64_t file = std::max(likely_file_bytes(), facts_.data_bytes);
+  const std::int64_t file = likely_file_bytes();
   const bool is_expected = settings.append_only || !settings.save_points.empty() || has_tried_ ||
                            facts_.file_bytes.has_value();
   // Nothing is kept free for a file that nobody has asked for, and that would not fit anyway.

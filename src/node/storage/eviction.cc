@@ -41,10 +41,8 @@ Eviction::Eviction(Node& node, unsigned workers)
 }
 
 void Eviction::on_settings(const DiskAccount& disk) {
-  const config::Persistence& files = node_.settings().persistence;
-  machine_.files = files.append_only           ? Machine::Files::append_only
-                   : files.save_points.empty() ? Machine::Files::none
-                                               : Machine::Files::snapshots;
+  if (std::exchange(machine_.files, files()) != files()) machine_.disk = MemoryBudget::kUnknown;
+  machine_.disk_size = disk.size();
   machine_.disk = disk_room(disk);
   budget_ = memory_budget(settings(), machine_);
   const std::int64_t limit = budget_.limit;
@@ -68,14 +66,31 @@ void Eviction::on_settings(const DiskAccount& disk) {
   }
 }
 
+Machine::Files Eviction::files() const {
+  const config::Persistence& saving = node_.settings().persistence;
+  if (saving.append_only) return Machine::Files::append_only;
+  if (!saving.save_points.empty()) return Machine::Files::snapshots;
+  return has_replicated_ ? Machine::Files::transfers : Machine::Files::none;
+}
+
+bool Eviction::has_disk_changed(const DiskAccount& disk) const {
+  return files() != machine_.files || disk.size() != machine_.disk_size ||
+         disk_room(disk) != machine_.disk;
+}
+
 // Other programs may fill the disk for a moment. That stops the growth of the data, but costs keys
 // only when a snapshot has failed for it.
 std::int64_t Eviction::disk_room(const DiskAccount& disk) const {
   const std::int64_t before = machine_.disk;
   std::int64_t room = disk.room();
-  if (!settings().is_automatic || before == 0 || room == 0) return room;
+  if (!settings().is_automatic || room == 0) return room;
+  const auto all_copies_of = [&](std::int64_t bytes) {
+    const double copies = copies_on_disk(settings(), {.disk = room, .files = machine_.files});
+    return static_cast<std::int64_t>(copies * static_cast<double>(bytes));
+  };
+  room += all_copies_of(disk.saving());
   if (room < before && !disk.is_too_small())
-    room = std::clamp(copies_on_disk(settings(), machine_) * counted_bytes(), room, before);
+    room = std::clamp(all_copies_of(counted_bytes()), room, before);
   return std::abs(room - before) > before / 32 ? room : before;
 }
 
@@ -219,6 +234,7 @@ Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
 
 void Eviction::tick() {
   guard_.tick();
+  has_replicated_ |= node_.policy().is_replica || node_.policy().has_replicas.load();
   report_limit();
   if (next_slice_ == TimerId::none) run_slice();
   if (!std::exchange(keeps_common_order_, false) && next_slice_ == TimerId::none)

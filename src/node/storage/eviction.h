@@ -51,7 +51,9 @@ class Eviction final : public dispatch::MemoryLimit {
   // The machine or the container has another size. on_settings() must follow.
   void set_machine_memory(std::int64_t bytes) { machine_.memory = bytes; }
   // Whether on_settings() would derive the limit from another room on the disk.
-  bool has_disk_changed(const DiskAccount& disk) const { return disk_room(disk) != machine_.disk; }
+  bool has_disk_changed(const DiskAccount& disk) const;
+  // The disk does not cost the data that have just been loaded any keys. on_settings() must follow.
+  void on_loaded() { machine_.disk = MemoryBudget::kUnknown; }
   // They change only in large steps.
   Loans loans(std::int64_t clients_bytes, const Loans& present) const;
 
@@ -91,6 +93,7 @@ class Eviction final : public dispatch::MemoryLimit {
   bool is_in_charge(Instant now) const;  // this node may evict keys and refuse writes
   bool is_enforced(Instant now) const { return budget_.limit != 0 && is_in_charge(now); }
   bool is_exhausted(Instant now) const { return guard_.is_exhausted() && is_in_charge(now); }
+  Machine::Files files() const;
   std::int64_t disk_room(const DiskAccount& disk) const;
   std::int64_t excess() const;  // negative: so many bytes are free
   Round evict(dispatch::Dispatcher& dispatcher, std::int64_t excess);
@@ -113,6 +116,7 @@ class Eviction final : public dispatch::MemoryLimit {
   std::int64_t reserve_ = 0;        // what is freed beyond the excess
   std::int64_t allowance_max_ = 0;  // of a worker
 
+  bool has_replicated_ = false;  // ever, because a replica that has left may return
   TimerId next_slice_ = TimerId::none;
   std::atomic<bool> has_common_order_ = false;
   bool keeps_common_order_ = false;                  // beyond the next tick

@@ -68,17 +68,30 @@ inline Loans loans_of(const MemoryBudget& budget, const MemoryUse& use, std::int
 // The surroundings of a server, in bytes.
 struct Machine {
   std::int64_t memory = 0;  // of the machine or the container; 0: unknown
-  std::int64_t disk = 0;    // the room for its files in `dir`; 0: it is not a usable disk
-  enum class Files : std::uint8_t { none, snapshots, append_only } files = Files::none;
+  // The room for its files in `dir`, as if they were not compressed; 0: it is not a usable disk.
+  std::int64_t disk = 0;
+  // With `transfers` it saves nothing, but may have to store a snapshot for a synchronisation.
+  enum class Files : std::uint8_t { none, transfers, snapshots, append_only } files = Files::none;
+  std::int64_t disk_size = disk;
 };
 
-// How many times the data must fit on the disk; 0: the disk does not bound them.
-inline std::int64_t copies_on_disk(const config::Memory& settings, const Machine& machine) {
-  // The files of a server, with a rewrite and the data in transit, can reach this multiple.
-  if (settings.max_bytes == 0) return 4;
-  // Whoever sets `maxmemory` gets it, unless the next file could not be written beside the last.
-  if (machine.disk == 0 || machine.files == Machine::Files::none) return 0;
-  return machine.files == Machine::Files::snapshots ? 2 : 3;
+// How many times the data must fit into the room on the disk; 0: the room does not bound them.
+// Whoever sets `maxmemory` gets it, unless the next file could not be written beside the last. A
+// derived limit leaves a margin besides.
+inline double copies_on_disk(const config::Memory& settings, const Machine& machine) {
+  const bool is_chosen = settings.max_bytes != 0;
+  if (machine.disk == 0) return 0;
+  switch (machine.files) {
+    case Machine::Files::none:
+      return 0;
+    case Machine::Files::transfers:
+      return is_chosen ? 0 : 1.1;
+    case Machine::Files::snapshots:
+      return is_chosen ? 2 : 2.2;
+    case Machine::Files::append_only:
+      return is_chosen ? 3 : 4;
+  }
+  return 0;
 }
 
 inline MemoryBudget memory_budget(const config::Memory& settings, const Machine& machine) {
@@ -86,10 +99,13 @@ inline MemoryBudget memory_budget(const config::Memory& settings, const Machine&
   for (const std::int64_t bound : {settings.budget_bytes, machine.memory})
     if (bound != 0) budget.total = std::min(budget.total, bound);
   if (!settings.is_automatic || budget.total == MemoryBudget::kUnknown) return budget;
-  std::int64_t limit = budget.for_data();
+  // The files of a server, with a rewrite and the data in transit, can reach four times its data.
+  std::int64_t by_disk = settings.max_bytes == 0 ? machine.disk_size / 4 : MemoryBudget::kUnknown;
+  if (const double copies = copies_on_disk(settings, machine); copies > 0)
+    by_disk =
+        std::min(by_disk, static_cast<std::int64_t>(static_cast<double>(machine.disk) / copies));
+  std::int64_t limit = std::min(budget.for_data(), std::max(by_disk, budget.for_two_copies()));
   if (settings.max_bytes != 0) limit = std::min(limit, settings.max_bytes);
-  if (const std::int64_t copies = copies_on_disk(settings, machine); copies != 0)
-    limit = std::min(limit, std::max(machine.disk / copies, budget.for_two_copies()));
   budget.limit = std::max<std::int64_t>(limit, 1);
   return budget;
 }

@@ -38,6 +38,20 @@ TEST(MemoryBudgetTest, a_chosen_limit_is_lowered_only_if_its_files_could_not_be_
   EXPECT_EQ(derived({8 * kGib, kGib, Files::append_only}, kGib), kGib);
 }
 
+TEST(MemoryBudgetTest, a_shared_disk_bounds_the_data_by_the_files_that_the_server_writes) {
+  const auto on_shared_disk = [](Machine::Files files, std::int64_t room) {
+    return derived({.memory = 8 * kGib, .disk = room, .files = files, .disk_size = 100 * kGib});
+  };
+  using Files = Machine::Files;
+  const std::int64_t most = MemoryBudget{8 * kGib}.for_data();
+  EXPECT_EQ(on_shared_disk(Files::none, kGib), most);
+  EXPECT_EQ(on_shared_disk(Files::transfers, 7 * kGib), most);
+  EXPECT_LT(on_shared_disk(Files::transfers, 5 * kGib), 5 * kGib);
+  EXPECT_EQ(on_shared_disk(Files::snapshots, 14 * kGib), most);
+  EXPECT_LT(on_shared_disk(Files::snapshots, 10 * kGib), 5 * kGib);
+  EXPECT_EQ(on_shared_disk(Files::append_only, 16 * kGib), 4 * kGib);
+}
+
 TEST(MemoryBudgetTest, a_full_cache_lends_what_is_free_up_to_half_a_second_copy) {
   const MemoryBudget budget{8 * kGib};
   const std::int64_t data = budget.for_data(), half = budget.for_two_copies() / 2;

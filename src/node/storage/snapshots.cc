@@ -325,9 +325,7 @@ void Snapshots::on_file_over(bool ok, const std::string& error, std::int64_t byt
   const Worker::Inside inside(node_.main_worker());
   CHECK(is_running() && walk_->is_over());
   file_.reset();
-  if (kind_ != Kind::copy)
-    node_.transit().disk().on_file_over(ok ? std::optional(bytes) : std::nullopt,
-                                        kind_ == Kind::save);
+  if (kind_ != Kind::copy) node_.transit().disk().on_file_over(ok, bytes, kind_ == Kind::save);
   if (kind_ == Kind::save) {
     on_save_over(ok, error);
   } else if (!ok) {
@@ -402,8 +400,7 @@ Result<> Snapshots::write_now(const Base& file) {
   }
   walk_.reset();
   const auto bytes = static_cast<std::int64_t>(target.writer->bytes_written());
-  node_.transit().disk().on_file_over(target.result ? std::optional(bytes) : std::nullopt,
-                                      kind_ == Kind::save);
+  node_.transit().disk().on_file_over(target.result.has_value(), bytes, kind_ == Kind::save);
   return std::move(target.result);
 }
 

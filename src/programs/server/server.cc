@@ -315,6 +315,7 @@ void Server::on_loaded(const Restored& restored) {
   const Worker::Inside inside(main_worker());
   // In one step: a write that came between would be in no log, or on a replica.
   main_worker().alone([&] {
+    account_for_load(restored.is_from_aof);
     replication_->restore(restored);
     snapshots_->stats().dirty_at_save = count_changes(*this);
     if (const Result<> begun = begin_serving(restored); !begun) {
@@ -407,13 +408,7 @@ void Server::tick() {
   active_expiry_.tick(main_worker());
   eviction_.tick();
   transit_.tick();
-  DiskAccount::Facts facts;
-  facts.data_bytes = eviction_.counted_bytes();
-  facts.file_bytes = snapshots_->file_bytes();
-  if (aof_.is_complete()) facts.aof_bytes = static_cast<std::int64_t>(aof_.figures().bytes);
-  transit_.disk().tick(facts);
-  if (settings().memory.is_automatic && eviction_.has_disk_changed(transit_.disk()))
-    follow_machine("The free room on the disk of 'dir'");
+  watch_disk();
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();

@@ -90,6 +90,8 @@ class Server final : public Node {
   bool is_protected_from(const Address& peer) const;
   void tick();
   void apply_budget();
+  void watch_disk();
+  void account_for_load(bool is_from_aof);
   void follow_machine(Bytes change);
   void lend_memory(const Loans& loans);
   void set_slow_thresholds();

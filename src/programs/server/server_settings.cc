@@ -188,7 +188,7 @@ void Server::check_memory_limit() {
                    limit);
   if (const std::int64_t most = eviction_.budget().for_data();
       settings().memory.is_automatic && settings().memory.max_bytes == 0 && limit < most)
-    logger_.notice("The limit would be {} if the disk of 'dir' had four times that much room.",
+    logger_.notice("The limit would be {} if the disk of 'dir' were larger or had more free room.",
                    memory_text(most));
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
@@ -205,6 +205,22 @@ void Server::set_machine_memory(std::uint64_t bytes) {
                  memory_text(eviction_.machine().memory), memory_text(memory));
   eviction_.set_machine_memory(memory);
   follow_machine("The available memory");
+}
+
+void Server::watch_disk() {
+  DiskAccount::Facts facts;
+  facts.data_bytes = eviction_.counted_bytes();
+  facts.file_bytes = snapshots_->file_bytes();
+  if (aof_.is_complete()) facts.aof_bytes = static_cast<std::int64_t>(aof_.figures().bytes);
+  transit_.disk().tick(facts);
+  if (settings().memory.is_automatic && eviction_.has_disk_changed(transit_.disk()))
+    follow_machine("The room for files on the disk of 'dir'");
+}
+
+void Server::account_for_load(bool is_from_aof) {
+  transit_.disk().on_loaded(eviction_.counted_bytes(), is_from_aof);
+  eviction_.on_loaded();
+  follow_machine("What is known of the size of the files");
 }
 
 void Server::follow_machine(Bytes change) {
