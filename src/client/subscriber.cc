@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "base/resubscription.h"
+
 namespace banyan::client {
 namespace {
 
@@ -56,8 +58,9 @@ void Subscriber::test_connection() {
   }
 }
 
-void Subscriber::add(Way way, const std::string& name) {
+void Subscriber::add(Way way, const std::string& name, bool is_restored) {
   const auto [channel, is_new] = channels_.emplace(way, name);
+  if (is_new && !is_restored) new_channels_.insert(*channel);
   if (!is_new || link_ == nullptr || !link_->is_open()) return;
   send_command("SUBSCRIBE", *channel);
   unconfirmed_.push_back(*channel);
@@ -66,6 +69,7 @@ void Subscriber::add(Way way, const std::string& name) {
 
 void Subscriber::remove(Way way, const std::string& name) {
   const Channel channel(way, name);
+  new_channels_.erase(channel);
   if (channels_.erase(channel) == 0 || link_ == nullptr || !link_->is_open()) return;
   send_command("UNSUBSCRIBE", channel);
   link_->flush();
@@ -88,7 +92,12 @@ void Subscriber::connect() {
   const std::optional<Address> to = moved_to_ ? std::exchange(moved_to_, std::nullopt) : named_;
   if (!to) return try_later();
   address_ = *to;
-  link_ = std::make_unique<Link>(loop_, address_, login_, static_cast<Link::Owner&>(*this));
+  Login login = login_;
+  if (std::exchange(needs_exemption_, false)) {
+    const std::string name = std::exchange(login.client_name, "");
+    login.tool_name = std::string(kResubscriberName) + (name.empty() ? "" : ":") + name;
+  }
+  link_ = std::make_unique<Link>(loop_, address_, login, static_cast<Link::Owner&>(*this));
 }
 
 void Subscriber::try_later() {
@@ -121,11 +130,29 @@ void Subscriber::on_ended(Link& link, const Error& cause) {
 
 void Subscriber::confirm() {
   if (unconfirmed_.empty()) return;
+  new_channels_.erase(unconfirmed_.front());
   unconfirmed_.pop_front();
   if (!unconfirmed_.empty()) return;
   if (std::exchange(has_gap_, false))
     on_message_({.kind = Message::Kind::gap, .channel = {}, .text = {}, .pattern = {}});
   if (on_complete_) on_complete_();
+}
+
+// The user lacks permission, memory is full, or the slot has moved.
+void Subscriber::on_error(const std::string& text) {
+  error_ = text;
+  if (error_.starts_with("MOVED "))  // "MOVED 3999 127.0.0.1:6381"
+    moved_to_ = parse_endpoint(Bytes(error_).substr(error_.rfind(' ') + 1), address_);
+  if (unconfirmed_.empty()) return reconnect();
+  const Channel refused = unconfirmed_.front();
+  const bool is_full = error_.starts_with("OOM");
+  if (is_full && !channels_.contains(refused)) return confirm();  // it is no longer wanted
+  needs_exemption_ = is_full && !new_channels_.contains(refused);
+  if (!on_refused_ || needs_exemption_ || !(is_full || error_.starts_with("NOPERM")))
+    return reconnect();
+  channels_.erase(refused);
+  on_refused_(refused, error_);
+  confirm();
 }
 
 void Subscriber::on_push(Link&, const resp::Value& value) {
@@ -134,17 +161,7 @@ void Subscriber::on_push(Link&, const resp::Value& value) {
   // PING was sent when no subscription was unconfirmed, so the first error is its reply.
   const bool is_pong = items.empty() || items[0].text == "pong";
   if (is_pong && std::exchange(is_pinged_, false)) return;
-  if (value.is_error()) {  // the user lacks permission, memory is full, or the slot has moved
-    error_ = value.text;
-    if (error_.starts_with("MOVED "))  // "MOVED 3999 127.0.0.1:6381"
-      moved_to_ = parse_endpoint(Bytes(error_).substr(error_.rfind(' ') + 1), address_);
-    const bool is_refused = error_.starts_with("NOPERM") || error_.starts_with("OOM");
-    if (!on_refused_ || !is_refused || unconfirmed_.empty()) return reconnect();
-    const Channel refused = unconfirmed_.front();
-    channels_.erase(refused);
-    on_refused_(refused, error_);
-    return confirm();
-  }
+  if (value.is_error()) return on_error(value.text);
   if (items.size() < 3) return;
   const std::string& kind = items[0].text;
   if (kind == "subscribe" || kind == "psubscribe" || kind == "ssubscribe") return confirm();

@@ -4,6 +4,8 @@
 // Vocabulary   A *gap* is a time in which messages may have been missed.
 // Invariants   A gap is reported when all channels are subscribed again. Data that is read after
 //              the gap is therefore not older than the messages that follow.
+//              A full memory can refuse a new subscription, but never ends one that has existed
+//              (base/resubscription.h).
 // Threads      Only the event loop's thread.
 // Failure      None. It retries until it is destroyed, and error() returns why there is no
 //              connection.
@@ -57,7 +59,8 @@ class Subscriber final : private Link::Owner {
       std::function<void(const std::pair<Way, std::string>& channel, const std::string& error)>;
   void set_on_refused(OnRefused on_refused) { on_refused_ = std::move(on_refused); }
 
-  void add(Way way, const std::string& name);
+  // `is_restored`: another process or connection has had the subscription until now.
+  void add(Way way, const std::string& name, bool is_restored = false);
   void remove(Way way, const std::string& name);
   // Returns whether the connection is open and the server has confirmed every subscription.
   bool is_complete() const { return link_ != nullptr && link_->is_open() && unconfirmed_.empty(); }
@@ -80,6 +83,7 @@ class Subscriber final : private Link::Owner {
   void test_connection();
   void send_command(const char* verb, const Channel& channel);
   void confirm();
+  void on_error(const std::string& text);
 
   Loop& loop_;
   const Login login_;
@@ -89,6 +93,7 @@ class Subscriber final : private Link::Owner {
   OnRefused on_refused_;
   IsAcceptable is_acceptable_;
   std::set<Channel> channels_;
+  std::set<Channel> new_channels_;  // those that no server has confirmed yet
   std::unique_ptr<Link> link_;
   Address address_;                  // the address of `link_`
   std::optional<Address> moved_to_;  // where MOVED has redirected a sharded channel
@@ -97,6 +102,7 @@ class Subscriber final : private Link::Owner {
   std::deque<Channel> unconfirmed_;  // in the order in which they were sent
   Instant heard_{};                  // when `link_` was opened or last received something
   bool is_pinged_ = false;           // a PING is outstanding
+  bool needs_exemption_ = false;     // the next connection asks for that of a resubscriber
   bool has_gap_ = false;
   bool is_unreachable_ = false;
   std::string error_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/resubscription.h"
 #include "dispatch/admission.h"
 #include "dispatch/guarded_commands.h"
 #include "dispatch/moved_keys.h"
@@ -36,9 +37,11 @@ Routes::Question Judge::question_of(const Session& session, const Request& reque
   return question;
 }
 
-// Sentinels must find each other through a server whose memory is full.
-static bool is_for_sentinels(std::span<const Bytes> subscription) {
-  return subscription.size() == 2 && subscription[1] == "__sentinel__:hello";
+// Sentinels must find each other through a server whose memory is full, and subscribers must
+// survive a failover to one.
+static bool may_subscribe_when_full(const Session& session, std::span<const Bytes> subscription) {
+  return (subscription.size() == 2 && subscription[1] == "__sentinel__:hello") ||
+         is_resubscriber_name(session.name);
 }
 
 // service.cc repeats the checks that are the same for all clients.
@@ -77,7 +80,8 @@ Result<Verdict> Judge::judge(Session& session, const Request& request) {
     return Verdict::waits;
   Flag flags = spec.flags;
   if (in_transaction && has(flags, Flag::runs_queue)) flags = flags | state->transaction.any;
-  if (has(flags, Flag::changes_subscriptions) && is_for_sentinels(batch_.words(request)))
+  if (has(flags, Flag::changes_subscriptions) &&
+      may_subscribe_when_full(session, batch_.words(request)))
     flags = flags & ~Flag::deny_oom;
   TRY_DO(judge_memory(session, flags, is_queued));
   if (is_queued) return Verdict::queued;

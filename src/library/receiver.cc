@@ -46,7 +46,7 @@ Receiver::~Receiver() {
 void Receiver::add(Way way, const std::string& channel) {
   const Engine::Lock lock = engine_.enter();
   for (const client::Place place : client::find_channel_places(engine_.router(), way, channel))
-    subscriber_at(place).add(way, channel);
+    subscriber_at(place).add(way, channel, has_gap_);
   if (settling_ != TimerId::none) return;
   has_reported_ = false;
   settling_ = engine_.loop().call_after(kSettlingCheck, [this] { check_settling(); });

@@ -31,11 +31,11 @@ client::Subscriber& Channels::subscriber_at(client::Place place) {
   return *subscriber;
 }
 
-void Channels::add(ChannelClient& client, const Channel& channel) {
+void Channels::add(ChannelClient& client, const Channel& channel, bool is_restored) {
   Clients& clients = clients_[channel];
   if (clients.empty())
     for (const client::Place place : places_for(channel))
-      subscriber_at(place).add(channel.first, channel.second);
+      subscriber_at(place).add(channel.first, channel.second, is_restored);
   clients.emplace(&client, true);
 }
 
@@ -67,7 +67,7 @@ void Channels::follow_servers() {
         if (std::ranges::count(places, place) == 0)
           subscriber->remove(channel.first, channel.second);
     for (const client::Place place : places)
-      subscriber_at(place).add(channel.first, channel.second);
+      subscriber_at(place).add(channel.first, channel.second, true);
   }
   for (Waiting& waiting : waiting_) waiting.confirmed = 0;
   on_complete();

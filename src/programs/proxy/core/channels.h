@@ -50,7 +50,7 @@ class Channels {
         deadline_(loop, [this] { expire(); }),
         servers_changed_(loop, [this] { follow_servers(); }) {}
 
-  void add(ChannelClient& client, const Channel& channel);
+  void add(ChannelClient& client, const Channel& channel, bool is_restored);
   void remove(ChannelClient& client, const Channel& channel);
   // Answers `pending` with `reply` when the servers have confirmed the channels in `added`. If a
   // server refuses one of them, the client gets the error and none of these channels.

@@ -17,9 +17,9 @@ std::size_t bytes_of(const Channels::Channel& channel) { return 3 * (channel.sec
 
 Subscriptions::~Subscriptions() { CHECK(channels_.empty()); }
 
-bool Subscriptions::add(const Channel& channel) {
+bool Subscriptions::add(const Channel& channel, bool is_restored) {
   if (!channels_.insert(channel).second) return false;
-  login_.channels().add(*this, channel);
+  login_.channels().add(*this, channel, is_restored);
   sharded_ += channel.first == Channels::Way::shard ? 1 : 0;
   bytes_ += bytes_of(channel);
   connection_.worker().note_memory(bytes_of(channel));

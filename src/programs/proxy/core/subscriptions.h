@@ -30,8 +30,9 @@ class Subscriptions final : public ChannelClient {
     return way == Channels::Way::shard ? sharded_ : channels_.size() - sharded_;
   }
   std::size_t held_bytes() const { return bytes_; }
-  // Returns false if the client already has the channel.
-  bool add(const Channel& channel);
+  // Returns false if the client already has the channel. `is_restored`: it had the channel in the
+  // process that this one replaces.
+  bool add(const Channel& channel, bool is_restored = false);
   void remove(const Channel& channel);
   void clear();
 

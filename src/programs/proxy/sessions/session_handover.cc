@@ -124,7 +124,7 @@ void resume_from_predecessor(Client& client, Words words) {
     if (word[0] == kTracking || word[0] == kDurability || word[0] == kFieldset) continue;
     const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
     if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
-    client.subscriptions().add({way, std::string(word.substr(1))});
+    client.subscriptions().add({way, std::string(word.substr(1))}, true);
   }
   if (!client.input().held().empty()) client.connection().schedule();
 }
