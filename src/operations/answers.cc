@@ -85,7 +85,8 @@ void take_failure_field(Facts& facts, Bytes name, Bytes value) {
 // Reads the fields that describe the server's replicas, voters and sites.
 void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   facts.needs_replica |= name == "min_slaves_good_slaves";
-  facts.has_lag_bound |= name == "primary_max_lag_ms";
+  if (name == "primary_max_lag_ms") facts.lag_bound_ms = number_of(value);
+  facts.delays_writes |= name == "primary_max_lag_state" && value == "delaying";
   facts.needs_lease |= name == "primary_lease_state";
   facts.is_in_quorum_mode |= name == "quorum_state";
   facts.is_elected |= name == "quorum_state" && value == "leading";

@@ -55,12 +55,13 @@ struct Facts {
   std::string site = {};             // its name as an active site
   std::vector<Site> sites = {};
   bool has_aof = true, lacks_site_data = false;
-  bool has_wrong_login = false;  // its own users refuse its masteruser and masterauth
-  bool is_tilted = false;        // a Sentinel that distrusts its clock, and so does not act
-  std::int64_t priority = 100;   // 0: as a replica, it is never promoted automatically
-  bool needs_replica = false;    // min-replicas-to-write is set
-  bool has_lag_bound = false;    // primary-max-lag is set
-  bool needs_lease = false;      // it accepts writes only while most of its Sentinels answer
+  bool has_wrong_login = false;   // its own users refuse its masteruser and masterauth
+  bool is_tilted = false;         // a Sentinel that distrusts its clock, and so does not act
+  std::int64_t priority = 100;    // 0: as a replica, it is never promoted automatically
+  bool needs_replica = false;     // min-replicas-to-write is set
+  std::int64_t lag_bound_ms = 0;  // primary-max-lag
+  bool delays_writes = false;     // no replica is within that bound
+  bool needs_lease = false;       // it accepts writes only while most of its Sentinels answer
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
   std::int64_t requests = 0;                // per second

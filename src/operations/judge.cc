@@ -94,6 +94,7 @@ class Judge {
                           fmt::format("{}: {} refuses writes.", what, group.primary),
                           sentence("It reports: " + refusal),
                           remedy_for(group.primary, *primary, refusal)});
+      judge_delay(what, group.primary);
       judge_rivals(group);
       judge_successors(survey_, group, found_);
       judge_backups(group);
@@ -125,6 +126,17 @@ class Judge {
                                     group.primary),
                         takes_writes ? "Both accept writes." : "", log_of(address, node(address))});
     }
+  }
+
+  // This is no outage yet, because a replica may catch up at any moment.
+  void judge_delay(const std::string& what, const std::string& address) {
+    const Facts& facts = node(address).facts;
+    if (!facts.delays_writes || !facts.writes_refusal.empty()) return;
+    found_.push_back(
+        {Level::warn, "writes_delayed", address,
+         fmt::format("{}: {} makes all writes wait.", what, address),
+         fmt::format("No replica is within its primary-max-lag of {} ms.", facts.lag_bound_ms),
+         remedy_for(address, node(address), "NOREPLICAS primary-max-lag")});
   }
 
   void judge_backups(const Group& group) {

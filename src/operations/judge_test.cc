@@ -259,6 +259,25 @@ TEST_F(JudgeOfGroup, a_replica_needs_the_users_of_its_primary) {
   }
 }
 
+TEST_F(JudgeOfGroup, a_replica_needs_the_roles_of_those_users) {
+  const auto with = [this](const std::string& writer) {
+    headline();
+    Report report = {.users = {{"app", "user app on #1 -@all role=reader,writer"}},
+                     .roles = {{"reader", "role reader ~* -@all +get"},
+                               {"writer", "role writer ~* -@all +set"},
+                               {"unused", "role unused ~* +@all"}}};
+    all.survey().on_report(server_on(1), report, 0);
+    report.roles.erase("unused");
+    report.roles["writer"] = writer;
+    all.survey().on_report(server_on(2), report, 0);
+    all.headline();
+    return all.codes();
+  };
+  EXPECT_EQ(with("role writer ~* -@all +set +del"), "");
+  EXPECT_EQ(with("role writer ~* -@all"), "critical_machine users_differ");
+  EXPECT_EQ(with("role writer ~app:* -@all +set"), "critical_machine users_differ");
+}
+
 TEST_F(JudgeOfGroup, replicas_may_call_the_primary_by_another_name_than_the_sentinels) {
   for (int second = 0; second < 3; ++second) {
     all.watch(sentinels, server_on(1), {server_on(2)});

@@ -17,9 +17,12 @@ void Report::take(const client::Words& question, const resp::Value& reply) {
       settings[reply.items[i].text] = reply.items[i + 1].text;
   } else if (command == "ACL") {
     users.clear();
-    for (const resp::Value& line : reply.items)
-      if (Bytes rest = line.text; take_until(rest, ' ') == "user")
-        users.emplace(take_until(rest, ' '), line.text);
+    roles.clear();
+    for (const resp::Value& line : reply.items) {
+      Bytes rest = line.text;
+      if (const Bytes kind = take_until(rest, ' '); kind == "user" || kind == "role")
+        (kind == "user" ? users : roles).emplace(take_until(rest, ' '), line.text);
+    }
   } else if (command == "COMMAND") {
     lacking_commands.clear();
     for (std::size_t i = 0; i < reply.items.size() && i + 2 < question.size(); ++i)

@@ -33,6 +33,7 @@ struct Report {
   std::map<std::string, Watch, std::less<>> watches = {};  // by group
   std::map<std::string, std::string, std::less<>> settings = {};
   std::map<std::string, std::string, std::less<>> users = {};  // the lines of ACL LIST, by name
+  std::map<std::string, std::string, std::less<>> roles = {};  // likewise
   std::vector<std::string> lacking_commands = {};  // of those that Sentinels need for a failover
 
   // Replaces the part that the question is about. It ignores other questions.

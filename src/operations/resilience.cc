@@ -18,32 +18,66 @@ bool is_successor(const Node& node, const Group& group) {
          facts.copy_error.empty() && !is_indirect && why_never_promoted(node).empty();
 }
 
+std::vector<std::string> rules_of(const decltype(Report::users)& lines, Bytes name) {
+  const auto found = lines.find(name);
+  return words_in(found == lines.end() ? Bytes() : Bytes(found->second));
+}
+
+bool has(const std::vector<std::string>& words, Bytes word) {
+  return std::ranges::count(words, word) > 0;
+}
+
+bool grants_less(const std::vector<std::string>& present, const std::vector<std::string>& wanted,
+                 bool compares_rules) {
+  const auto is_lacking = [&](const std::string& word) {
+    return !has(present, word) &&
+           (word.starts_with('#') ? !has(present, "nopass")
+                                  : compares_rules || word == "on" || word == "nopass");
+  };
+  const auto is_added_ban = [&](const std::string& word) {
+    return compares_rules && word.starts_with('-') && !has(wanted, word);
+  };
+  return std::ranges::any_of(wanted, is_lacking) || std::ranges::any_of(present, is_added_ban);
+}
+
+// A line of ACL LIST ends with them, as in " role=reader,writer".
+std::vector<std::string> roles_in(Bytes line) {
+  constexpr Bytes kPrefix = "role=";
+  const Bytes last = line.substr(line.rfind(' ') + 1);
+  return words_in(last.starts_with(kPrefix) ? last.substr(kPrefix.size()) : Bytes());
+}
+
 // Users are not replicated. Returns those of the primary who could not work on this replica as they
 // do now. Each product prints rules in its own way, so between products only logins are compared.
 std::vector<std::string> users_lacking(const Node& replica, const Node& primary) {
   std::vector<std::string> names;
   if (replica.report.users.empty()) return names;
   const bool compares_rules = replica.facts.version == primary.facts.version;
+  const auto is_weaker_role = [&](const std::string& role) {
+    return grants_less(rules_of(replica.report.roles, role), rules_of(primary.report.roles, role),
+                       compares_rules);
+  };
   for (const auto& [name, line] : primary.report.users) {
-    const auto found = replica.report.users.find(name);
-    const std::vector<std::string> wanted = words_in(line),
-                                   present = words_in(found == replica.report.users.end()
-                                                          ? Bytes()
-                                                          : Bytes(found->second));
-    const auto has = [](const auto& words, Bytes word) { return std::ranges::count(words, word); };
-    const auto is_lacking = [&](const std::string& word) {
-      return !has(present, word) &&
-             (word.starts_with('#') ? !has(present, "nopass")
-                                    : compares_rules || word == "on" || word == "nopass");
-    };
-    const auto is_added_ban = [&](const std::string& word) {
-      return compares_rules && word.starts_with('-') && !has(wanted, word);
-    };
+    const std::vector<std::string> wanted = words_in(line);
     if (has(wanted, "on") &&
-        (std::ranges::any_of(wanted, is_lacking) || std::ranges::any_of(present, is_added_ban)))
+        (grants_less(rules_of(replica.report.users, name), wanted, compares_rules) ||
+         std::ranges::any_of(roles_in(line), is_weaker_role)))
       names.push_back(name);
   }
   return names;
+}
+
+// The bound of a replica applies as soon as it is promoted.
+void compare_lag_bounds(const std::string& address, const Node& replica, const Node& primary,
+                        Findings& to) {
+  const std::int64_t wanted = primary.facts.lag_bound_ms;
+  if (replica.facts.lag_bound_ms == wanted) return;
+  to.push_back({Level::warn, "max_lag_differs", address,
+                fmt::format("{} has another primary-max-lag than its primary.", address),
+                fmt::format("A failover would change the bound from {} to {} ms.", wanted,
+                            replica.facts.lag_bound_ms),
+                fmt::format("{} CONFIG SET primary-max-lag {}     # or change it on the primary",
+                            cli_of(address), wanted)});
 }
 
 // The number of replicas without which this server refuses writes as a primary.
@@ -167,7 +201,7 @@ class Loss {
     if (replicas < replicas_needed(node(leader)))
       return Consequence{leader + " would lack the replicas that min-replicas-to-write demands",
                          "Add a replica on another machine, or lower that setting."};
-    if (replicas == 0 && node(leader).facts.has_lag_bound)
+    if (replicas == 0 && node(leader).facts.lag_bound_ms > 0)
       return Consequence{leader + " would lack the replica that primary-max-lag demands",
                          "Add a replica on another machine, or set primary-max-lag to 0."};
     if (leader != group.primary && !users_lacking(node(leader), node(group.primary)).empty())
@@ -337,10 +371,11 @@ void judge_successors(const Survey& survey, const Group& group, Findings& to) {
       none.evidence = fmt::format("{} {}.", address, why);
     if (!is_successor(node, group)) continue;
     has_successor = true;
+    compare_lag_bounds(address, node, primary, to);
     if (const std::vector<std::string> names = users_lacking(node, primary); !names.empty())
       to.push_back({Level::warn, "users_differ", address,
                     fmt::format("{} does not have the users of its primary.", address),
-                    fmt::format("These are missing, or have other passwords or rules: {}.",
+                    fmt::format("These are missing, or have other passwords, rules or roles: {}.",
                                 fmt::join(names, ", ")),
                     cli_of(address) + " ACL SETUSER ...     # users are not replicated"});
     if (node.report.users.empty() || primary.report.users.empty())

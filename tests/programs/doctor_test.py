@@ -97,6 +97,29 @@ def test_doctor_names_a_replica_that_a_sentinel_counts_as_down(nodes: Nodes):
     assert f"{replica.address} is down" in banyan("doctor", sentinel.port, status=1)
 
 
+def test_doctor_tells_that_writes_wait_for_a_replica(nodes: Nodes):
+    primary = nodes.banyan(primary_max_lag=600_000, repl_diskless_sync_delay=0)
+    wait_until(lambda: primary.info()["primary_max_lag_state"] == "delaying", "it has no replica")
+    assert "[writes_delayed]" in banyan("doctor", primary.port, status=1)
+    nodes.banyan().follow(primary)
+    primary.call("SET", "k", "v")
+    assert "[writes_delayed]" not in banyan("doctor", primary.port, status=None)
+
+
+def test_doctor_compares_the_lag_bound_and_the_roles_of_a_replica(nodes: Nodes):
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    replica.follow(primary)
+    for node in (primary, replica):
+        node.call("ACL", "SETROLE", "reader", "~*", "+get")
+        node.call("ACL", "SETUSER", "app", "on", ">secret", "role=reader")
+    for code, change in (("[max_lag_differs]", ("CONFIG", "SET", "primary-max-lag", 600_000)),
+                         ("[users_differ]", ("ACL", "SETROLE", "reader", "+mget"))):
+        primary.call(*change)
+        assert code in banyan("doctor", primary.port, status=1)
+        replica.call(*change)
+        assert code not in banyan("doctor", primary.port, status=None)
+
+
 def test_doctor_tells_what_voters_lack(nodes: Nodes):
     group = Group(nodes, appendonly="yes", appendfsync="always")
     leader = group.wait_leader()
