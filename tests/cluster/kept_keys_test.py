@@ -129,3 +129,27 @@ def test_a_shard_that_is_removed_saves_its_keys_if_a_target_loses_them(nodes: No
     slow.kill()
     wait_saved(source, KEY)
     source.wait_link_up()
+
+
+def read_replica(node: Node, key: str):
+    with node.client() as client:
+        return client.pipeline([("READONLY",), ("GET", key)])[1]
+
+
+def test_a_removed_shard_hides_its_keys_until_it_has_copied_the_target(nodes: Nodes):
+    (source, target, _), (replica,) = make_cluster(nodes, 3, 1, cluster_node_timeout=4000)
+    source.call("SET", KEY, "old")
+    nodes.wait_in_step(source, replica)
+    target.call("CONFIG", "SET", "repl-diskless-sync-delay", 600)
+    end = max(each[1] for each in source.call("CLUSTER", "SLOTS") if each[2][1] == source.port)
+    move(source, target, 0, end)
+    for node in (source, replica):
+        wait_until(lambda: node.info().get("master_port") == str(target.port), "it follows", 30)
+    target.call("SET", KEY, "new")
+    for node in (source, replica):
+        assert_shows_only(node)
+        assert str(read_replica(node, KEY)) == f"MOVED {SLOT} {target.address}"
+    target.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+    for node in (source, replica):
+        wait_until(lambda: read_replica(node, KEY) == b"new", "it has the data of the target", 60)
+        assert node.call("DBSIZE") == 1 and hidden_keys(node) == 0

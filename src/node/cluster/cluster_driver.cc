@@ -64,7 +64,7 @@ ClusterDriver::ClusterDriver(Node& node)
       slot_keys_(node.keyspace()),
       leftover_keys_(*this, slot_keys_, slot_migrations_.target()),
       slot_sizes_(node),
-      routes_(*this, slot_migrations_) {
+      routes_(*this, slot_migrations_, retirement_) {
   node.shared().routes.turn_on();
   node.shared().other_nodes = this;
 }
@@ -277,6 +277,7 @@ void ClusterDriver::run_core(const CoreCall& act) {
   Actions actions;
   act(*core_, now(), actions);
   site_view_.refresh();
+  retirement_.follow_shard();
   hidden_keys_.refresh();
   routes_.refresh();
   for (const Action& action : actions) carry_out(action);
@@ -397,7 +398,6 @@ void ClusterDriver::follow(const Follow& action) {
   const bool is_same = node_.replication().upstream().link().primary() == address;
   if (is_same && node_.replication().is_link_up()) return on_in_step();
   if (action.move == Move::transfer && !node_.replication().is_replica()) retirement_.begin();
-  hidden_keys_.refresh_all();
   if (!is_same || action.move != Move::none)
     node_.replication().follow(address, "", order_of(action.move));
 }
@@ -406,13 +406,14 @@ void ClusterDriver::follow(const Follow& action) {
 // replica has all data.
 void ClusterDriver::on_in_step() {
   data_status_.on_in_step();
+  retirement_.forget_slots();
+  hidden_keys_.forget();
   node_.env().main_loop().post([this] { report_data(); });
 }
 
 void ClusterDriver::lead() {
   data_status_.follow({});
   node_.replication().follow(std::nullopt, "");
-  retirement_.forget_slots();
   leftover_keys_.go_on();
 }
 

@@ -17,18 +17,36 @@ cluster::SlotSet Retirement::handed_over() const {
   return slots;
 }
 
+cluster::SlotSet Retirement::filled_slots() const {
+  cluster::SlotSet filled;
+  for (cluster::Slot slot = 0; slot < cluster::kSlots; ++slot)
+    if (member_.has_keys(slot)) filled.add(slot);
+  return filled;
+}
+
+// The id of a shard alone proves nothing: it may be learned late, and Redis 6 has none.
+void Retirement::follow_shard() {
+  const cluster::State& state = member_.state();
+  const cluster::Node& leader = state.leader_of(state.self());
+  const cluster::NodeId old_leader = std::exchange(leader_, leader.id);
+  const cluster::NodeId old_shard = std::exchange(shard_, state.shard_of(leader));
+  if (state.self().is_primary()) {
+    if (old_leader != leader_) forget_slots();
+  } else if (!old_leader.is_none() && old_leader != leader_ && old_shard != shard_ &&
+             !leader.succeeds(old_leader)) {
+    slots_ = filled_slots();
+  }
+}
+
 void Retirement::begin() {
   const cluster::SlotSet last = handed_over();
   // A node that has never given a slot away may have functions of its own.
   if (last.empty() && leftovers_.all().empty()) return;
-  cluster::SlotSet filled;
-  for (cluster::Slot slot = 0; slot < cluster::kSlots; ++slot)
-    if (member_.has_keys(slot)) filled.add(slot);
+  const cluster::SlotSet filled = filled_slots();
   Node& node = member_.node();
   if (!filled.without(last).without(leftovers_.sent()).empty() ||
       !node.replication().dropped_writes().on_moving())
     return;
-  slots_ = filled;
   departures_ = leftovers_.departures();
   if (is_persistent(node)) departures_.add(filled.common(last), member_.state());
   is_waiting_ = true;

@@ -47,7 +47,10 @@ dispatch::SlotMap SlotRoutes::draw() const {
   dispatch::SlotMap map;
   Places places(map, settings.preferred_endpoint);
   map.self = places.of(me);
-  if (const cluster::Node* primary = state.find(me.primary)) map.primary = places.of(*primary);
+  // Stale keys are no copy of the primary's data, so READONLY does not help a client here.
+  if (const cluster::Node* primary = state.find(me.primary);
+      primary != nullptr && retirement_.slots().empty())
+    map.primary = places.of(*primary);
   for (const auto& [id, node] : state.nodes) {
     if (node.slots.empty()) continue;
     const dispatch::SlotMap::Place place = places.of(node);
@@ -92,9 +95,10 @@ void SlotRoutes::refresh() {
   dispatch::Routes& routes = node.shared().routes;
   const cluster::State& state = member_.state();
   extend_lease();
-  const Basis basis{state.promises.last(),     state.is_ok,
-                    member_.core().serves(),   member_.core().rises(member_.now().instant),
-                    state.adopted.has_value(), member_.core().awaits_answers()};
+  const Basis basis{state.promises.last(),       state.is_ok,
+                    member_.core().serves(),     member_.core().rises(member_.now().instant),
+                    state.adopted.has_value(),   member_.core().awaits_answers(),
+                    !retirement_.slots().empty()};
   if (basis == basis_) return;
   basis_ = basis;
   dispatch::SlotMap map = draw();

@@ -6,14 +6,15 @@
 
 #include <optional>
 
+#include "node/cluster/retirement.h"
 #include "node/cluster/slot_migration/slot_migrations.h"
 
 namespace banyan::node {
 
 class SlotRoutes {
  public:
-  SlotRoutes(Membership& member, const SlotMigrations& migrations)
-      : member_(member), migrations_(migrations) {}
+  SlotRoutes(Membership& member, const SlotMigrations& migrations, const Retirement& retirement)
+      : member_(member), migrations_(migrations), retirement_(retirement) {}
 
   // After each event of the core, before any client is served again.
   void refresh();
@@ -37,11 +38,13 @@ class SlotRoutes {
   struct Basis {
     quorum::Promises::Number change = 0;
     bool is_ok = false, serves = false, rises = false, has_adopted = false, awaits = false;
+    bool is_stale = false;
     bool operator==(const Basis&) const = default;
   };
 
   Membership& member_;
   const SlotMigrations& migrations_;
+  const Retirement& retirement_;
   std::optional<Basis> basis_;
   bool shows_granted_ = false;
 };
