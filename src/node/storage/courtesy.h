@@ -1,37 +1,37 @@
-// Courtesy: lets threads that compute for seconds offer their processors to other programs.
+// Lets a thread that computes for seconds offer its processor to other programs.
 //
 // The kernel lets a busy thread run for milliseconds before it turns to another, and a server on
 // the same processor cannot answer its clients meanwhile. A thread that offers its processor often
 // prevents that. Such a server soon returns the processor, but a program that computes keeps it for
-// a whole time slice at each offer. No further offer is therefore made until the threads have
-// continued for several times as long as the last one took.
+// a whole time slice at each offer. A thread therefore earns the time for its offers by its work.
 //
-// Invariants   Offers take at most about a fifth of the time, whatever else runs on the machine.
-// Threads      Any. No result may depend on it, because it uses the real clock.
+// Invariants   The offers of a thread take at most 1.4 times its processor time, whatever else runs
+//              on the machine.
+// Threads      Any. No result may depend on it, because it uses the real clocks.
 #pragma once
 
-#include <atomic>
+#include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <thread>
+#include <utility>
 
 namespace banyan::node {
 
-class Courtesy {
- public:
-  // If no other thread is waiting for the processor, this returns at once.
-  void give_way() {
-    const Clock::time_point began = Clock::now();
-    if (began < next_offer_.load(std::memory_order_relaxed)) return;
-    std::this_thread::yield();
-    const Clock::time_point ended = Clock::now();
-    next_offer_.store(ended + kWorkPerWait * (ended - began), std::memory_order_relaxed);
-  }
-
- private:
-  using Clock = std::chrono::steady_clock;
-  static constexpr int kWorkPerWait = 4;
-
-  std::atomic<Clock::time_point> next_offer_{};
-};
+// If no other thread is waiting for the processor, this returns at once.
+inline void give_way() {
+  using std::chrono::nanoseconds;
+  constexpr nanoseconds kCreditMax = std::chrono::milliseconds(100);
+  thread_local nanoseconds worked{}, credit{};
+  timespec used{};
+  if (::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used) != 0) return;
+  const nanoseconds before =
+      std::exchange(worked, std::chrono::seconds(used.tv_sec) + nanoseconds(used.tv_nsec));
+  credit = std::min(credit + (worked - before) * 7 / 5, kCreditMax);
+  if (credit < nanoseconds::zero()) return;
+  const auto began = std::chrono::steady_clock::now();
+  std::this_thread::yield();
+  credit -= std::chrono::steady_clock::now() - began;
+}
 
 }  // namespace banyan::node

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "commands/lfu.h"
 #include "data/persist/values.h"
+#include "node/storage/courtesy.h"
 
 namespace banyan::node {
 
@@ -51,7 +52,7 @@ Result<> EntryMaker::add(std::size_t database, const persist::RdbKey& key) {
   persist::RdbKey& kept = run_->items.back().key;
   kept.key = keep(key.key);
   kept.payload = keep(key.payload);
-  if (run_->items.size() % kKeysPerTurn == 0) courtesy_.give_way();
+  if (run_->items.size() % kKeysPerTurn == 0) give_way();
   return {};
 }
 
@@ -146,14 +147,14 @@ void EntryMaker::make(Run& run) {
   std::size_t count = 0;
   for (const Item& item : run.items) {
     if (done = make_entry(item, run, figures); !done) break;
-    if (++count % kKeysPerTurn == 0) courtesy_.give_way();
+    if (++count % kKeysPerTurn == 0) give_way();
   }
   for (std::size_t i = 0; i < kLocks; ++i) {
     if (done && !only_checks_) done = insert(run.made[i], i, figures);
     for (const Made& left : run.made[i])
       if (left.entry != nullptr) store::Entry::destroy(left.entry);
     run.made[i].clear();
-    if (i % kLocksPerTurn == 0) courtesy_.give_way();
+    if (i % kLocksPerTurn == 0) give_way();
   }
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();

@@ -28,7 +28,6 @@
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
 #include "node/log/restored.h"
-#include "node/storage/courtesy.h"
 
 namespace banyan::node {
 
@@ -117,7 +116,6 @@ class EntryMaker {
   const Options options_;
   Content content_;
   bool only_checks_ = false;
-  Courtesy courtesy_;
   std::mutex locks_[kLocks];
   std::unique_ptr<Run> run_;  // being filled
   Figures figures_;
