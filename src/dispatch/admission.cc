@@ -163,7 +163,6 @@ Result<> admit_by_policy(const Policy& policy, const Session& session, const Att
   if (policy.standing != Standing::leads) TRY_DO(admit_unless_led(policy.standing, spec, flags));
   TRY_DO(policy.is_replica ? admit_on_replica(policy, session, attempt, flags)
                            : admit_on_primary(policy, spec, flags));
-  // FLUSHALL stays possible, because it is the remedy for sites that refuse each other.
   const bool has_keys = !attempt.keys.empty() || has(spec.flags, Flag::runs_queue);
   if (policy.site_lags && session.kind == SessionKind::normal && has(flags, Flag::write) &&
       has_keys)

@@ -330,17 +330,16 @@ def test_a_site_needs_one_right_and_says_why_it_is_refused(nodes: Nodes):
     wait_until(lambda: ams.call("GET", "k") == b"v", "the write arrives")
 
 
-def test_sites_with_data_of_their_own_refuse_each_other(nodes: Nodes):
+def test_sites_with_data_of_their_own_keep_those_of_both(nodes: Nodes):
     ams, fra = (nodes.banyan(active_site=name) for name in ("ams", "fra"))
     for node, other, name in ((ams, fra, "fra"), (fra, ams, "ams")):
         node.call("SET", f"not:{name}", 1)
         wait_until(lambda: node.info("active")["active_fresh_bytes"] == "0", "it is at rest")
         node.call("CONFIG", "SET", "active-peer", f"{name} 127.0.0.1 {other.port}")
-    wait_until(lambda: "want to discard" in fra.log(), "they refuse each other")
-    fra.call("FLUSHALL")
-    wait_until(lambda: fra.call("KEYS", "*") == [b"not:fra"], "the empty one copies", 30)
-    wait_until(lambda: state_of(ams) == "online", "they are connected", 30)
-    assert ams.call("KEYS", "*") == [b"not:fra"]
+    for node in (ams, fra):
+        wait_until(lambda: state_of(node) == "online", "they are connected", 30)
+        wait_until(lambda: sorted(node.call("KEYS", "*")) == [b"not:ams", b"not:fra"],
+                   "the site has both keys")
 
 
 def test_verify_names_the_keys_that_differ(nodes: Nodes):

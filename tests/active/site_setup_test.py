@@ -38,11 +38,8 @@ def test_a_server_that_was_no_site_for_a_while_is_not_linked_as_if_it_had_been(n
     fra.restart().call("RENAME", "a", "b")
     fra.settings = as_site
     fra.restart()
-    wait_until(lambda: "want to discard" in fra.log(), "the sites refuse each other", 30)
-    assert (ams.call("KEYS", "*"), fra.call("KEYS", "*")) == ([b"a"], [b"b"])
-    fra.call("FLUSHALL")
     sites.wait_equal()
-    assert fra.call("KEYS", "*") == [b"a"]
+    assert fra.call("KEYS", "*") == [b"a"] and sites.set_aside() == [(b"SET", b"b", b"1")]
 
 
 def test_a_snapshot_during_a_cut_has_the_journal_without_a_second_copy_in_memory(nodes: Nodes):

@@ -1,4 +1,5 @@
-// The operator's commands that inspect and manage a site.
+// The operator's commands that inspect and manage a site, and what /health and a shutdown ask of
+// it.
 #include <fmt/core.h>
 
 #include "node/active/active_site.h"
@@ -67,6 +68,53 @@ Result<ActiveSite::Delivery> ActiveSite::delivery_to(const std::string& site, un
   return delivery;
 }
 
+Result<> ActiveSite::judge_refusals() {
+  return leads_ ? catch_up_->judge_refusals(peers_) : Result<>();
+}
+
+// ---- Shutdown.
+
+void ActiveSite::mark_last_writes() {
+  if (!leads_) return;
+  data().read();
+  last_writes_ = data().site().has().only(context_->served);
+}
+
+// Writes at rest count as had by all sites, although one that is copying may still lack them.
+bool ActiveSite::lacks_last_writes(const SitePeer& peer) {
+  return peer.state() == SiteLink::State::exchanging ||
+         !data().peers().has(peer.name()).has(last_writes_);
+}
+
+// A site without a direct link gets the writes from the others, also after this node has ended.
+bool ActiveSite::do_sites_lag() {
+  const Worker::Inside inside(node_.main_worker());
+  return std::ranges::any_of(peers_, [&](const SitePeer& peer) {
+    return !peer.addresses().empty() && peer.state() > SiteLink::State::down &&
+           !data().site().given_up().contains(peer.name()) && lacks_last_writes(peer);
+  });
+}
+
+void ActiveSite::report_lagging_sites() {
+  const Worker::Inside inside(node_.main_worker());
+  if (peers_.empty()) return;
+  std::size_t in_step = 0;
+  for (SitePeer& peer : peers_) {
+    if (data().site().given_up().contains(peer.name())) continue;
+    if (!lacks_last_writes(peer))
+      ++in_step;
+    else if (peer.state() == SiteLink::State::exchanging)
+      node_.logger().notice("The full copy between this site and {} is not complete.", peer.name());
+    else
+      node_.logger().notice(
+          "Lagging site {} has not acknowledged the last {} bytes (lag {} s, state {}).",
+          peer.name(), peer.unsent_bytes(), peer.lag_ms() / 1000, peer.state_name());
+  }
+  node_.logger().notice("At shutdown, {} of {} other sites are in sync.", in_step, peers_.size());
+}
+
+// ---- INFO.
+
 std::string ActiveSite::info() {
   if (!is_on()) return "";
   if (has_started_) read_log();
@@ -97,7 +145,8 @@ std::string ActiveSite::info() {
     const auto kind = static_cast<active::Conflict::Kind>(i);
     out += fmt::format("active_conflicts_{}:{}\r\n", name_of(kind), data().count(kind));
   }
-  return out + fmt::format("active_lost_data:{}\r\n", site.has_lost_data() ? 1 : 0);
+  return out + fmt::format("active_lost_data:{}\r\nactive_confirmed:{}\r\n",
+                           site.has_lost_data() ? 1 : 0, active::is_confirmed(site) ? 1 : 0);
 }
 
 }  // namespace banyan::node

@@ -120,7 +120,10 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
     slots->pack(out);
   out.number(*asking.protocol());
   out.number(context_->id);
-  data().site().rested().only(plan.shared).pack(out);
+  // The other site has not lost our writes if it is this one that has to copy.
+  const active::Slots to_copy = data().site().has().lacking(asking.rested).without(plan.copy);
+  data().site().rested().only(plan.shared).without(to_copy).pack(out);
+  plan.untraced.pack(out);
   return std::move(out.bytes);
 }
 
@@ -160,13 +163,16 @@ bool ActiveSite::is_turn_of(const std::string& site, const active::Progress& has
 // with the journals of both sites, all of which are searched for each piece.
 active::Slots ActiveSite::send_piece(const DeferredReply& client, const active::Slots& slots,
                                      const active::Standing& asking) {
-  constexpr std::size_t kPieceBytesMax = 128 * 1024 * 1024;
+  constexpr std::size_t kPieceBytesMax = 128 * 1024 * 1024, kUntracedKeyBytes = 256;
   const active::Site& site = data().site();
   const std::size_t journals = site.journal().section_bytes() + asking.journal_bytes;
   const auto least = static_cast<std::size_t>(std::clamp<std::int64_t>(
       node_.settings().replication.active_backlog_bytes / 16, 16 * 1024, 4 * 1024 * 1024));
-  const auto [piece, bytes] = active::first_slots(
-      slots, std::clamp(journals / 8, least, kPieceBytesMax), journals / active::kSlots, data());
+  // A site whose changes have left no traces has to decide each of its own keys as well.
+  const std::size_t untraced = site.has().has(asking.rested) ? 0 : asking.keys * kUntracedKeyBytes;
+  const auto [piece, bytes] =
+      active::first_slots(slots, std::clamp(journals / 8, least, kPieceBytesMax),
+                          (journals + untraced) / active::kSlots, data());
   if (asking.protocol() >= 2U &&
       std::max(bytes, site.journal().section_bytes()) > active::kLargeBytes) {
     senders_->begin(client, piece, *asking.protocol());

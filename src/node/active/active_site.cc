@@ -113,6 +113,7 @@ void ActiveSite::make_peers() {
   const bool is_first = context_->names.empty();
   const bool has_same_names = std::exchange(context_->names, names) == names;
   if (!has_same_names) {
+    feeds_->end_all();  // those sites must have the new list too
     unconfirmed_.clear();
     for (const auto& [name, addresses] : wanted)
       if (!is_first || !addresses.empty()) unconfirmed_.insert(name);
@@ -413,13 +414,14 @@ active::Peers::Limit ActiveSite::journal_limit() {
 bool ActiveSite::maintain() {
   active::Site& site = data().site();
   context_->is_trimming = false;
-  if (!context_->may_write() || site.is_at_rest()) return false;
+  if (!context_->may_write() || (site.is_at_rest() && !data().peers().has_new_confirmation()))
+    return false;
   const active::Peers::Limit limit = journal_limit();
   const bool was_whole = site.rested().has(site.trimmed());
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());
-    if (!context_->is_trimming) site.write_floor(data().peers().kept_by_all(), data());
+    if (!context_->is_trimming) site.write_floor(data().peers().confirmed(), data());
   });
   if (was_whole && !site.rested().has(site.trimmed()))
     node_.logger().warning(

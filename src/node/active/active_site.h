@@ -68,6 +68,14 @@ class ActiveSite {
   Result<> give_up(Bytes site);
   // An empty `site` removes the home.
   Result<> move_home(const std::string& pattern, const std::string& site);
+  // Fails if clients should use another site because this one is refused (catch_up.h).
+  Result<> judge_refusals();
+
+  // ---- For a shutdown (active_operation.cc). The first is called when writes have been paused.
+  void mark_last_writes();
+  bool do_sites_lag();  // true if a site that can still receive those writes lacks some
+  void report_lagging_sites();
+
   // ACTIVE PEER (active_requests.cc).
   void serve(const DeferredReply& client, std::span<const std::string> words);
 
@@ -86,6 +94,7 @@ class ActiveSite {
   active::Peers::Limit journal_limit();
   bool maintain();
   void acknowledge();
+  bool lacks_last_writes(const SitePeer& peer);
 
   Result<std::string> describe_nodes(std::span<const std::string> words);
   Result<std::string> begin_feed(std::uint64_t client, std::span<const std::string> words);
@@ -123,6 +132,7 @@ class ActiveSite {
   bool is_reading_ = false;   // a replica has more of its log to read
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;
   active::HomeMoves applied_moves_;
+  active::Progress last_writes_;  // what this site had when a shutdown began
   // The site's progress at each log offset that not all replicas have acknowledged yet.
   std::deque<std::pair<log::Offset, active::Progress>> unkept_;
 };

@@ -30,6 +30,7 @@ dispatch::SiteWait CatchUp::before_leading(const std::list<SitePeer>& peers) {
   if (policy.is_replica && policy.link_is_up) {
     scope_ = Scope::nothing;
     in_step_at_ = now;
+    was_refused_at_start_ = false;
   } else if (scope_ != Scope::data) {
     scope_ = now - in_step_at_ < context_.node.settings().replication.timeout ? Scope::home_keys
                                                                               : Scope::data;
@@ -50,6 +51,12 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
         return !is_awaited(each) || each.has_nothing_more();
       }))
     data.alone([&] { data.site().write_lost({}, data); });
+  if (has_link(peers))
+    was_refused_at_start_ = false;
+  else if (scope_ == Scope::data)
+    was_refused_at_start_ =
+        was_refused_at_start_ ||
+        std::ranges::count(peers, SiteLink::State::refused, &SitePeer::state) > 0;
   if (scope_ == Scope::nothing) return wait_for({});
   std::vector<Bytes> sites;
   for (const SitePeer& peer : peers) {
@@ -67,6 +74,26 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
     scope_ = Scope::nothing;
   }
   return wait_for(sites);
+}
+
+bool CatchUp::has_link(const std::list<SitePeer>& peers) const {
+  return std::ranges::any_of(peers, [&](const SitePeer& peer) {
+    return is_awaited(peer) && peer.state() > SiteLink::State::down;
+  });
+}
+
+Result<> CatchUp::judge_refusals(const std::list<SitePeer>& peers) const {
+  for (const SitePeer& peer : peers) {
+    if (!is_awaited(peer) || peer.state() != SiteLink::State::refused) continue;
+    // Of two sites with unrelated data, the worse one is that which was rebuilt, not restarted.
+    const bool is_worse = std::ranges::any_of(peer.links(), &SiteLink::is_undecided)
+                              ? !active::is_confirmed(context_.data.site())
+                              : was_refused_at_start_ || peer.refuses_one_way();
+    if (std::ranges::any_of(peer.links(), &SiteLink::is_at_fault) || (is_worse && !has_link(peers)))
+      return fail(Errc::custom, fmt::format("REFUSED This site cannot link to {}: {}", peer.name(),
+                                            peer.failing().error.cause()));
+  }
+  return {};
 }
 
 }  // namespace banyan::node

@@ -7,6 +7,11 @@
 //              replica whose link was down, only keys with a home wait. The wait ends when the
 //              missing sites have not been heard for active-catch-up-timeout, but keys with a home
 //              stay closed while data are known to be lost.
+// Health       A primary that another site refuses lacks that site's writes for good, so clients
+//              should go elsewhere. But a refusal is often mutual, and a mistake in one site must
+//              not take all of them out of service. A primary is therefore unhealthy only if the
+//              cause lies in itself, or if it has no link at all and is the worse choice: it was
+//              refused at its start, or the other site still receives its writes.
 // Threads      The main worker's thread, inside the gate.
 #pragma once
 
@@ -22,16 +27,19 @@ class CatchUp {
   dispatch::SiteWait before_leading(const std::list<SitePeer>& peers);
   dispatch::SiteWait while_leading(const std::list<SitePeer>& peers);
   bool is_waiting() const { return scope_ != Scope::nothing; }
+  Result<> judge_refusals(const std::list<SitePeer>& peers) const;  // see "Health"
 
  private:
   using Scope = dispatch::SiteWait::Scope;
   dispatch::SiteWait wait_for(const std::vector<Bytes>& sites) const;
   bool is_awaited(const SitePeer& peer) const;
+  bool has_link(const std::list<SitePeer>& peers) const;
 
   SiteContext& context_;
   Scope scope_ = Scope::data;
   Instant heard_at_ = context_.now();  // when a site last showed that the wait makes progress
   Instant in_step_at_{};               // when this node last had the data of its site
+  bool was_refused_at_start_ = false;  // and has had no link since
 };
 
 }  // namespace banyan::node

@@ -58,6 +58,14 @@ void SiteFeeds::find_namesake(const std::string& site, std::uint64_t node,
   }
 }
 
+Instant SiteFeeds::followed_at(const std::string& site) const {
+  Instant last{};
+  for (const auto& [client, feed] : feeds_)
+    if (feed.site == site && !feed.has.empty() && feed.sent_report.is_complete)
+      last = std::max(last, feed.pulled_at);
+  return last;
+}
+
 void SiteFeeds::wake_at(Instant at) {
   if (timer_ != TimerId::none) return;
   timer_ = context_.node.main_worker().loop().call_at(at, [this] { timer_ = TimerId::none; });

@@ -28,6 +28,8 @@ class SiteFeeds {
   // A client has read a key of this slot. The sites that follow the slot get the record `use`
   // (key_uses.h) with their next reply, unless many such records are already waiting.
   void queue_use(active::Slot slot, Bytes use);
+  // Returns when the site last asked for more after it had been sent all writes.
+  Instant followed_at(const std::string& site) const;
   bool on_turn();  // returns true if more work is ready
   void end_all();
 

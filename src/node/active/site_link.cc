@@ -93,6 +93,14 @@ void SiteLink::take_plan(const resp::Value& reply) {
   protocol_ = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(active::kNewestProtocol));
   node_ = in.number();
   their_rested_ = active::Progress::unpack(in).only(slots_).without(plan_->refused);
+  plan_->untraced = next();
+  if (!plan_->untraced.empty() && to_copy_.empty())
+    context_.node.logger().warning(
+        "This site and {} each have data that the other never had, so this site copies that one by "
+        "the last resort. Values that lose are saved to a file. Keys that were deleted while a "
+        "site "
+        "was forgotten can return.",
+        site_);
   active::Site& site = context_.data.site();
   if (!site.has().has(their_rested_) && context_.may_write())
     context_.data.alone([&] { site.write_lost(their_rested_, context_.data); });
@@ -100,10 +108,10 @@ void SiteLink::take_plan(const resp::Value& reply) {
   if (to_copy_.empty()) needs_copy_since_ = context_.now();
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
-  is_refused_ = !plan_->refused.empty();
-  failure_ = is_refused_ ? "both sites have data that the other never had, or one has lost its "
-                           "state, as after a repair of its files. Run FLUSHALL on the site whose "
-                           "data you want to discard, and it will copy the other"
+  is_refused_ = is_undecided_ = !plan_->refused.empty();
+  failure_ = is_refused_ ? "both sites have data that the other never had, and its version cannot "
+                           "decide between them. Upgrade that site, and they will link by the last "
+                           "resort"
                          : "";
   if (plan_->follow != slots_) connects_at_ = context_.now() + kPlanPeriod;
   pull();
@@ -131,6 +139,7 @@ void SiteLink::tick() {
   if (connection_ && connection_->has_failed() && answers_.empty()) {
     failure_ = connection_->failure();
     is_refused_ = connection_->is_refused();
+    is_undecided_ = false;
     is_exchanging_ = is_exchanging_ && context_.copier == this;
     connect_later(is_refused_ ? kLinkRefusalPause : kLinkRetryPause);
   }

@@ -29,6 +29,13 @@ bool SitePeer::has_nothing_more() const {
   return left.empty();
 }
 
+// If two sites begin to refuse each other, one of them notices it a moment earlier.
+bool SitePeer::refuses_one_way() const {
+  constexpr Duration kMoment = 2s;
+  return state() == SiteLink::State::refused &&
+         feeds_.followed_at(name_) > std::max(unrefused_at_ + kMoment, context_.now() - kMoment);
+}
+
 const char* SitePeer::state_name() const {
   constexpr const char* kNames[] = {"refused", "down", "exchanging", "catching_up", "online"};
   if (context_.data.site().given_up().contains(name_)) return "forgotten";
@@ -78,6 +85,7 @@ void SitePeer::tick() {
   if (addresses_.empty()) return;
   ask_for_nodes();
   for (SiteLink& link : links_) link.tick();
+  if (state() != SiteLink::State::refused) unrefused_at_ = context_.now();
   report_state();
 }
 

@@ -27,10 +27,13 @@ class SitePeer {
   const std::string& name() const { return name_; }
   const std::vector<Address>& addresses() const { return addresses_; }
   std::list<SiteLink>& links() { return links_; }
+  const std::list<SiteLink>& links() const { return links_; }
   SiteLink::State state() const;
   // See SiteLink. A site that is loading its data counts as sending.
   bool is_sending() const;
   bool has_nothing_more() const;
+  // True if the site refuses this node, but goes on receiving its writes.
+  bool refuses_one_way() const;
   UnixMs clock() const { return context_.data.peers().clock(name_, context_.served); }
   const char* state_name() const;
   const FailingLink& failing() const { return failing_; }  // its error is unset while all is well
@@ -73,6 +76,7 @@ class SitePeer {
   Instant asks_at_{};
   std::string failure_;
   bool is_refused_ = false;
+  Instant unrefused_at_ = context_.now();  // the last tick at which state() was not `refused`
 
   std::optional<SiteLink::State> reported_state_;
   bool is_skew_reported_ = false;

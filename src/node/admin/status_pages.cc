@@ -1,5 +1,6 @@
 #include "node/admin/status_pages.h"
 
+#include "node/active/active_site.h"
 #include "node/admin/metrics_page.h"
 #include "node/admin/readiness.h"
 #include "node/clients/worker.h"
@@ -41,9 +42,13 @@ http::Response StatusPages::answer(const http::Request& request, const Address& 
   if (request.path == "/metrics")
     return {.body = metrics_page(node_), .type = "text/plain; version=0.0.4; charset=utf-8"};
   if (request.path == "/alive") return health_page({});
-  if (request.path == "/health") return health_page(judge_health(node_));
-  if (request.path == "/health/reads") return health_page(readiness_of(node_).reads);
-  if (request.path == "/health/writes") return health_page(readiness_of(node_).writes);
+  // A site that is refused still serves the clients that come, so only these pages report it.
+  const auto page = [&](const Result<>& served) {
+    return health_page(served ? node_.active_site().judge_refusals() : served);
+  };
+  if (request.path == "/health") return page(judge_health(node_));
+  if (request.path == "/health/reads") return page(readiness_of(node_).reads);
+  if (request.path == "/health/writes") return page(readiness_of(node_).writes);
   return {.status = http::Status::not_found,
           .body = "The pages are /metrics, /alive, /health, /health/reads and /health/writes.\n"};
 }

@@ -268,7 +268,9 @@ Result<> AofLoader::judge(std::span<const Bytes> words, const Result<>& applied)
 void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
   has_commands_ = true;
   if (snapshot_) adopt_snapshot();
-  if (HistoryObserver* const observer = node_.log_history().observer())
+  // After a repaired base, the notes would make an active site claim writes whose keys are missing.
+  if (HistoryObserver* const observer = node_.log_history().observer();
+      observer != nullptr && restored_.origin != Restored::Origin::salvage)
     observer->on_record(commands);
   if (loaded_to_ && loaded_to_->history != end.history)
     restored_.ancestry.add({loaded_to_->history, loaded_to_->offset});

@@ -103,8 +103,7 @@ class KeyReplay {
     });
   }
 
-  // A removal that does not name its data must not remove what only they have. FLUSHALL is also the
-  // way to give up the data of a site.
+  // A removal that does not name its data must not remove what only they have.
   bool is_applied(const Step& removal) {
     const Edit edit = Parsed(removal).edit;
     if (edit.is_expiry) return has_expired(edit, removal);

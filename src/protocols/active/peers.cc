@@ -33,11 +33,19 @@ Report Report::unpack(Unpacker& in) {
 
 // ---- Follow or copy.
 
+bool is_confirmed(const Site& site) {
+  const auto is_blank = [](Seen&, const Seen& confirmed) { return confirmed == Seen(); };
+  return site.own_slots().map(site.confirmed(), is_blank).empty();
+}
+
 Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
   Standing standing{.has = site.has().only(slots),
                     .trimmed = site.trimmed().only(slots),
                     .rested = site.rested().only(slots),
-                    .journal_bytes = site.journal().section_bytes()};
+                    .journal_bytes = site.journal().section_bytes(),
+                    .confirmed = site.confirmed().only(slots)};
+  for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
+    standing.keys += data.keyspace().database(database).size();
   for (const Progress::Span& span : standing.has.spans())
     if (data.has_keys(Slots::of(span.first, span.last)))
       standing.filled.append({span.first, span.last});
@@ -52,6 +60,8 @@ void Standing::pack(Packer& out) const {
   out.number(newest_protocol);
   out.number(node);
   out.number(journal_bytes);
+  confirmed.pack(out);
+  out.number(keys);
 }
 
 Standing Standing::unpack(Unpacker& in) {
@@ -64,6 +74,9 @@ Standing Standing::unpack(Unpacker& in) {
   if (in.is_at_end()) return standing;
   standing.node = in.number();
   standing.journal_bytes = in.number(SIZE_MAX / 2);
+  if (in.is_at_end()) return standing;
+  standing.confirmed = Progress::unpack(in);
+  standing.keys = in.number(std::uint64_t{1} << 48);
   return standing;
 }
 
@@ -88,21 +101,36 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
   // Writes that are at rest have left no traces. Only a site that has those writes can therefore
   // work out what the other site has changed.
   const Slots both = lacks.only(other_lacks);
-  const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
-  const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
+  Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
+  Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
+  const bool decides_all = asking.protocol() >= 4U;
+  if (decides_all) {
+    const Slots has_lost = both.only(asking.has.lacking(asked.confirmed));
+    const Slots other_has_lost = both.only(asked.has.lacking(asking.confirmed));
+    (is_new = is_new.without(other_has_lost)).add(has_lost);
+    (other_is_new = other_is_new.without(has_lost)).add(other_has_lost);
+  }
   Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
-    return std::tuple(asking.followed, ours.bytes_beyond(theirs), !has_later_name) <
-           std::tuple(asked.followed, theirs.bytes_beyond(ours), has_later_name);
+    // The keys with which a site began count as a single byte, however many they are.
+    const bool by_keys = decides_all && ours.common(theirs) == Seen();
+    return std::tuple(asking.followed, by_keys ? asking.keys : ours.bytes_beyond(theirs),
+                      !has_later_name) <
+           std::tuple(asked.followed, by_keys ? asked.keys : theirs.bytes_beyond(ours),
+                      has_later_name);
   });
   // A site that has begun to copy continues, even though the writes that it replays make it the
   // site with more writes.
   less.add(asking.copying);
   Plan plan{.shared = shared,
             .follow = slots.without(lacks).without(other_lacks),
-            .copy = lacks.without(other_lacks),
-            .refused = is_new.only(other_is_new)};
+            .copy = lacks.without(other_lacks)};
   plan.copy.add(is_new.without(other_is_new));
   plan.copy.add(both.without(is_new).without(other_is_new).only(less));
+  if (decides_all)
+    plan.copy.add(is_new.only(other_is_new).only(less));
+  else
+    plan.refused = is_new.only(other_is_new);
+  plan.untraced = plan.copy.only(asked.has.lacking(asking.rested)).only(asking.filled);
   return plan;
 }
 
@@ -211,7 +239,7 @@ bool Peers::trim(const Limit& limit, Data& data) {
     const bool is_forced = (bytes > limit.bytes || is_useless) && section.time <= limit.spared;
     if (end >= trimmable_end_ && !is_forced) break;
     if (end - journal.first() == kSectionsAtOnce || traced > kTracedBytesAtOnce) {
-      Site::write_trim(to, stable, data);
+      Site::write_trim(to, stable, data, confirmed());
       return true;
     }
     section.add_to(to);
@@ -219,8 +247,9 @@ bool Peers::trim(const Limit& limit, Data& data) {
     if (end >= stable_end_) traced += section.bytes.size();
   }
   const Slots traced_slots = site_.rested().lacking(site_.trimmed());
-  if (end > journal.first() || !traced_slots.without(stable.lacking(site_.trimmed())).empty())
-    Site::write_trim(to, stable, data);
+  if (end > journal.first() || !traced_slots.without(stable.lacking(site_.trimmed())).empty() ||
+      has_new_confirmation())
+    Site::write_trim(to, stable, data, confirmed());
   return stable_end_ == look_end && look_end < journal.end();
 }
 

@@ -17,13 +17,16 @@ namespace banyan::active {
 
 // The versions of the protocol between sites that this program supports. Two sites use the newest
 // one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
-// adds covers and clocks.
-inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 3;
+// adds covers and clocks. Version 4 links sites that each have data at rest that the other lacks.
+inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 4;
 
 using BySite = std::map<std::string, Progress>;
 void pack(const BySite& all, Packer& out);
 BySite unpack_by_site(Unpacker& in);
 Progress clock_in(const Slots& slots, UnixMs time);
+
+// False until the site has exchanged some data with the others, and again if it loses its state.
+bool is_confirmed(const Site& site);
 
 // The progress that a primary reports after the sections that it sends.
 struct Report {
@@ -46,6 +49,8 @@ struct Standing {
   unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
   std::uint64_t node = 0;  // a random number that identifies the process
   std::size_t journal_bytes = 0;
+  Progress confirmed{};
+  std::size_t keys = 0;  // in all slots of the node
 
   // Returns the version to use with the site that sent this, or nullopt if there is no common one.
   std::optional<unsigned> protocol() const;
@@ -60,12 +65,16 @@ struct Standing {
 struct Plan {
   Slots shared{};  // the slots that both primaries serve
   Slots follow{}, copy{};
-  Slots refused{};  // slots in which each site has data at rest that the other never had
+  // Slots in which each site has data at rest that the other never had, if one of the two runs a
+  // version that cannot decide between those data.
+  Slots refused{};
+  Slots untraced{};  // those of `copy` in which it has such data (untraced_key.h)
 };
 // If each of two sites lacks writes that the other has trimmed, exactly one of them copies. Where
 // possible, it is the site that was disconnected, because the sites that have its writes must copy
 // too. If they only cannot merge, the one with the later name copies, so that all come to agree
-// with the first.
+// with the first. A site that lacks confirmed writes always copies one that does not, however much
+// it has written and whoever follows it, because its data may be those of an old backup.
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name);
 
 class Peers {
@@ -97,6 +106,12 @@ class Peers {
   Progress has(const std::string& name) const;
   Report report(const Slots& slots, const Progress& kept) const;
   Progress kept_by_all(const std::set<std::string>& but = {}) const;
+  // The same including forgotten sites, but nothing if there is no other site.
+  Progress confirmed() const { return names_.empty() ? Progress() : kept_by_all(); }
+  // Returns true if trim() has a confirmation to record, which can happen with an empty journal.
+  bool has_new_confirmation() const {
+    return !site_.confirmed().has(site_.rested().common(confirmed()));
+  }
 
   struct Limit {
     std::size_t bytes;  // beyond this size, the journal is trimmed even if sites lack its writes

@@ -1,5 +1,6 @@
 #include "protocols/active/replay.h"
 
+#include "protocols/active/untraced_key.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -23,7 +24,7 @@ void Replay::remember(const KeyName& name) {
   const store::Entry* const entry = data_.find(database, key);
   const Time trimmed = our_trimmed_.find(theirs_.has, slot, database, key).key;
   const Time time = std::max(trimmed, our_recent_.find(theirs_.has, slot, database, key).key);
-  if (entry != nullptr && time == 0) return;
+  if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) return;
   keys_[name] = {.value = whole_commands(key, entry),
                  .exists = entry != nullptr,
                  .deadline = entry != nullptr ? entry->expiry() : kNoExpiry,
@@ -108,9 +109,13 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
   key.their_time = key.their_times({}).key;
   key.has_trimmed_rival = theirs_.traces.find(has_, slot, database, text).key != 0;
   if (const Seen* const rested = untraced_.at(slot)) key.untraced_until = rested->latest();
-  key.is_foreign =
-      key.untraced_until != 0 &&
-      (unrelated_.at(slot) != nullptr || has_.at(slot)->common(*theirs_.has.at(slot)) == Seen());
+  const bool is_outdated = outdated_.at(slot) != nullptr;
+  key.is_foreign = key.untraced_until != 0 && !is_outdated &&
+                   has_.at(slot)->common(*theirs_.has.at(slot)) == Seen();
+  if (key.exists && !key.is_whole && unrelated_.at(slot) != nullptr) {
+    if (decide_untraced_key(database, text, key, is_outdated, out_)) cover_.has_whole_keys = true;
+    return;
+  }
   // A key that only they have, although they have not written it, was removed without a trace.
   if (!key.exists && !key.is_contested() && overflowed_.at(slot) != nullptr) key.is_whole = true;
   if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_))) return;
@@ -140,7 +145,10 @@ void Replay::write_libraries(const Progress& merged) {
     };
     const Time our_time = std::max(time_in(our_trimmed_, merged), time_in(our_recent_, merged));
     const Time their_time = time_in(their_all_, has_);
-    if (our_time > their_time) out_.run_all(0, command(ours), our_time);
+    const bool is_only_ours = theirs.empty() && their_time == 0 && unrelated_.at(slot) != nullptr &&
+                              outdated_.at(slot) == nullptr;
+    if (our_time > their_time || is_only_ours) out_.run_all(0, command(ours), our_time);
+    if (is_only_ours) continue;
     // If neither side has a trace, the shard that changed the library has another first slot.
     if (our_time != 0 ? their_time != 0 : their_time == 0 && !overflowed_.empty() && !ours.empty())
       data_.set_aside(0, command(our_time > their_time ? theirs : ours));

@@ -8,7 +8,7 @@
 // Last resort  If some of our writes to a key have left the journal, or cannot run again, the key
 //              is decided as a whole. It keeps our value unless it is contested. Otherwise the
 //              later value wins, or theirs if the time of that is unknown, and the other is set
-//              aside.
+//              aside. Keys that we may have changed without a trace follow untraced_key.h.
 // Threads      The caller is alone on the node. It holds views of both journals.
 #pragma once
 
@@ -41,8 +41,10 @@ class Replay {
   const Slots overflowed_ = theirs_.has.lacking(site_.trimmed()).only(has_);
   // What is at rest there, in the slots where we lack some of it. It has left no traces.
   const Progress untraced_ = theirs_.rested.only(has_.lacking(theirs_.rested));
-  const Slots unrelated_ =
-      theirs_.has.lacking(site_.rested());  // the sites began with different data
+  const Slots unrelated_ = theirs_.has.lacking(site_.rested());  // our changes may have no traces
+  // Those of these slots in which only we have lost data, so that ours may be an old backup.
+  const Slots outdated_ = unrelated_.only(has_.lacking(theirs_.confirmed))
+                              .without(theirs_.has.lacking(site_.confirmed()));
   const Traces our_trimmed_ = site_.traces().only(has_);
   Traces our_recent_, their_all_ = theirs_.traces;
   std::vector<Section> sections_;

@@ -196,6 +196,10 @@ void Site::read_trim(Unpacker in) {
   if (!in.is_good()) return;
   while (!journal_.empty() && journal_.at(journal_.first()).is_in(to)) trim_front(stable);
   rested_.add(trimmed_.common(stable));
+  if (!in.is_at_end())
+    confirmed_.add(rested_.common(Progress::unpack(in)));
+  else if (given_up_.empty())
+    confirmed_.add(SlotState::presumed_confirmed(rested_));
   traces_.erase(trimmed_.without(rested_.lacking(trimmed_)));
   merge_.after_trim(trimmed_);
   journal_.shelf().sweep();
@@ -233,6 +237,7 @@ void Site::replace(SlotState state) {
   set(has_, state.has);
   set(trimmed_, state.trimmed);
   set(rested_, state.rested);
+  set(confirmed_, state.confirmed);
   own_slots_ = own_slots_.only(has_);
   for (const Progress::Span& span : state.has.spans())
     clock_ = std::max(clock_, span.seen.latest());

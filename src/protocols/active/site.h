@@ -5,7 +5,8 @@
 // Vocabulary   The site *has* writes (progress.h). Those that have left the journal are *trimmed*.
 //              A trimmed write is *at rest* if all sites have it, and has left a trace otherwise.
 //              This site's writes belong to its *own slots*. In a cluster, a node may also have
-//              state for other slots.
+//              state for other slots. A write at rest is *confirmed* if there are other sites, and
+//              even the forgotten ones have had it. A site that lacks it is new or has lost data.
 // Invariants   rested <= trimmed <= has. Each section of the journal comes after everything that
 //              its writer had seen. A section is merged only if its writer had seen all trimmed
 //              writes. A write is applied either itself or through one section that covers it.
@@ -28,7 +29,10 @@ struct SlotState {
   std::vector<Section> sections{};  // these hold views of the unpacked input
   MergeState merge{};
   Traces traces{};
+  Progress confirmed{};
 
+  // Earlier versions do not record what is confirmed.
+  static Progress presumed_confirmed(const Progress& rested);
   static std::optional<SlotState> unpack(Unpacker& in);
 };
 
@@ -42,6 +46,7 @@ class Site {
   const Progress& has() const { return has_; }
   const Progress& trimmed() const { return trimmed_; }
   const Progress& rested() const { return rested_; }
+  const Progress& confirmed() const { return confirmed_; }
   const Slots& own_slots() const { return own_slots_; }
   const std::set<std::string>& given_up() const { return given_up_; }
   const HomeMoves& home_moves() const { return home_moves_; }
@@ -101,7 +106,8 @@ class Site {
   // Writes nothing unless one of the moves is later than the one that this site knows.
   void write_home_moves(const HomeMoves& moves, Data& data) const;
   // Removes the sections that `to` has from the journal. `stable` is what all sites have.
-  static void write_trim(const Progress& to, const Progress& stable, Data& data);
+  static void write_trim(const Progress& to, const Progress& stable, Data& data,
+                         const Progress& confirmed = {});
   // Raises the floor if that allows the site to forget a writer. `kept` is what all sites keep,
   // including those that were forgotten.
   void write_floor(const Progress& kept, Data& data) const;
@@ -146,7 +152,7 @@ class Site {
   Journal journal_;
   Merge merge_;
   Traces traces_;
-  Progress has_, trimmed_, rested_, lost_;
+  Progress has_, trimmed_, rested_, confirmed_, lost_;
   Slots own_slots_;
   std::set<std::string> given_up_;
   HomeMoves home_moves_;

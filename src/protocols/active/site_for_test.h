@@ -107,7 +107,7 @@ class TestSite final : public Data {
   void maintain(std::size_t journal_bytes = SIZE_MAX) {
     while (site_->write_repairs(*this, SIZE_MAX) || peers_->trim({journal_bytes}, *this)) {
     }
-    site_->write_floor(peers_->kept_by_all(), *this);
+    site_->write_floor(peers_->confirmed(), *this);
     (void)site_->take_garbage();
   }
   Plan plan(TestSite& other) {

@@ -18,6 +18,7 @@ void Site::pack_around_sections(const Slots& slots, bool has_traces, Packer& hea
 std::shared_ptr<SavedSite> Site::begin_packing(const Slots& slots, bool has_traces) const {
   Packer head, tail;
   pack_around_sections(slots, has_traces, head, tail);
+  confirmed_.only(slots).pack(tail);
   return std::make_shared<SavedSite>(std::move(head.bytes), journal_.sections(), slots.slots(),
                                      std::move(tail.bytes));
 }
@@ -29,6 +30,16 @@ static SlotState unpack_before_sections(Unpacker& in) {
           .rested = Progress::unpack(in)};
 }
 
+// The keys with which a site began have a dot that is shorter than any write. As long as nothing
+// else is at rest, the site may have met no other one.
+Progress SlotState::presumed_confirmed(const Progress& rested) {
+  constexpr Position kWriteBytesMin = 14;
+  return rested.map({}, [](Seen& seen, const Seen&) {
+    return std::ranges::any_of(seen.dots(),
+                               [](const Dot& dot) { return dot.position >= kWriteBytesMin; });
+  });
+}
+
 std::optional<SlotState> SlotState::unpack(Unpacker& in) {
   SlotState state = unpack_before_sections(in);
   while (in.number(1) != 0)
@@ -36,6 +47,7 @@ std::optional<SlotState> SlotState::unpack(Unpacker& in) {
         Section::unpack(in, state.sections.empty() ? nullptr : &state.sections.back()));
   state.merge = MergeState::unpack(in);
   state.traces = Traces::unpack(in);
+  state.confirmed = in.is_at_end() ? presumed_confirmed(state.rested) : Progress::unpack(in);
   return in.is_good() ? std::optional(std::move(state)) : std::nullopt;
 }
 
@@ -51,6 +63,7 @@ std::shared_ptr<SavedSite> Site::begin_saving() const {
   pack_around_sections(has_, true, out, tail);
   home_moves_.pack(tail);
   lost_.pack(tail);
+  confirmed_.pack(tail);
   return std::make_shared<SavedSite>(std::move(out.bytes), journal_.sections(), has_.slots(),
                                      std::move(tail.bytes));
 }
@@ -103,6 +116,7 @@ bool Site::end_loading() {
   traces_.merge(traces.only(has_));
   home_moves_ = HomeMoves::unpack(in);
   lost_ = Progress::unpack(in);
+  confirmed_ = in.is_at_end() ? SlotState::presumed_confirmed(rested_) : Progress::unpack(in);
   return true;
 }
 

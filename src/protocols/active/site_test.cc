@@ -161,7 +161,7 @@ TEST(Standing, sites_use_the_newest_protocol_that_both_speak) {
     return Standing::unpack(in).protocol();
   };
   EXPECT_EQ(protocol_with(1, kNewestProtocol + 1), kNewestProtocol);
-  EXPECT_EQ(protocol_with(1, 2, 4), 1U) << "the first version names none";
+  EXPECT_EQ(protocol_with(1, 2, 6), 1U) << "the first version names none";
   EXPECT_EQ(protocol_with(kNewestProtocol + 1, kNewestProtocol + 2), std::nullopt);
 }
 

@@ -61,10 +61,12 @@ void Site::write_home_moves(const HomeMoves& moves, Data& data) const {
   write_note(Note::homes, out.bytes, data);
 }
 
-void Site::write_trim(const Progress& to, const Progress& stable, Data& data) {
+void Site::write_trim(const Progress& to, const Progress& stable, Data& data,
+                      const Progress& confirmed) {
   Packer out;
   to.pack(out);
   stable.pack(out);
+  confirmed.pack(out);
   write_note(Note::trimmed, out.bytes, data);
 }
 

@@ -55,6 +55,12 @@ Result<> TargetCheck::begin(const Shape& shape) {
   if (shape.hides_slot_map) TRY_DO(look_for_slot_map());
   TRY(primaries_, read_primaries(servers_));
   for (const auto& [address, state] : primaries_) {
+    if (!state.unmet_site.empty())
+      return fail(fmt::format(
+          "{0} is an active site that has not received the data of {1}, so the restored keys would "
+          "count as new writes and replace newer values there; let it copy {1}, which needs no "
+          "restore, or run ACTIVE FORGET {1} on it first",
+          address, state.unmet_site));
     if (state.is_replica)
       console_.say("warning: " + address + " is a replica, so it cannot keep keys of its own");
     if (!state.is_known)

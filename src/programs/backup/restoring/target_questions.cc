@@ -26,6 +26,16 @@ std::optional<Presence> find_all_at_once(Servers& servers, std::span<const chang
   return Presence{.exists = found != 0, .server = answer.server};
 }
 
+std::string unmet_site_in(Bytes info) {
+  if (resp::info_field(info, "active_confirmed") != "0") return "";
+  for (const auto& [name, peer] : resp::info_fields(info))
+    if (const Bytes state = resp::info_item(peer, "state");
+        resp::info_index(name, "active_peer") && state != "online" && state != "indirect" &&
+        state != "forgotten")
+      return std::string(resp::info_item(peer, "name"));
+  return "";
+}
+
 }  // namespace
 
 Result<PrimaryStates> read_primaries(Servers& servers) {
@@ -42,7 +52,8 @@ Result<PrimaryStates> read_primaries(Servers& servers) {
              .run_id = std::string(resp::info_field(info, "run_id")),
              .is_replica = resp::info_field(info, "role") == "slave",
              .evicts = resp::info_field(info, "maxmemory_policy") != "noeviction",
-             .evicted_keys = number("evicted_keys")};
+             .evicted_keys = number("evicted_keys"),
+             .unmet_site = unmet_site_in(info)};
     const std::uint64_t limit = number("maxmemory") + number("mem_not_counted_for_evict");
     if (number("maxmemory") != 0) state.room = limit - std::min(limit, number("used_memory"));
   }

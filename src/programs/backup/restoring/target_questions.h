@@ -14,6 +14,8 @@ struct PrimaryState {
   bool is_replica = false, evicts = false;
   std::optional<std::uint64_t> room{};  // below maxmemory, if there is such a limit
   std::uint64_t evicted_keys = 0;
+  // An active site whose data this one has never received, and that it cannot reach now.
+  std::string unmet_site{};
 };
 using PrimaryStates = std::map<std::string, PrimaryState>;  // by address
 using Needs = std::map<std::string, std::uint64_t>;         // bytes of memory, by address
