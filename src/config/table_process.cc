@@ -150,7 +150,8 @@ constexpr Setting kTable[] = {
     {.name = "shutdown-timeout",
      .kind = integer<In<&Process::shutdown_timeout>>(0, kIntMax),
      .extreme = {0, 2},
-     .summary = "Seconds that a shutdown waits for replicas to receive the last writes."},
+     .summary = "Seconds that a shutdown waits for replicas and other active sites to receive the "
+                "last writes."},
     {.name = "shutdown-on-sigint",
      .kind = choices<In<&Process::shutdown_on_sigint>>(kShutdown, check_shutdown_options),
      .flags = Flag::several_words,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/active/active_site.h"
 #include "node/clients/pause.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/node.h"
@@ -43,12 +44,18 @@ void Shutdown::start(const ShutdownRequest& request, std::move_only_function<voi
   const std::chrono::seconds timeout = node_.settings().process.shutdown_timeout;
   const bool lag = !request.now && timeout.count() > 0 && replicas_lag();
   const bool awaits_file = !request.now && timeout.count() > 0 && file_lags();
-  if (!lag && !awaits_file && !request.at_tick) return finish();
+  const bool awaits_sites =
+      !request.now && timeout.count() > 0 && node_.active_site().do_sites_lag();
+  if (!lag && !awaits_file && !awaits_sites && !request.at_tick) return finish();
   state_ = State::waiting_for_replicas;
   deadline_ = node_.main_worker().loop().now() + timeout;
   if (awaits_file)
     node_.logger().notice(
         "Delaying the shutdown until the append-only file is complete, for at most "
+        "shutdown-timeout.");
+  if (awaits_sites)
+    node_.logger().notice(
+        "Delaying the shutdown until the other sites have caught up, for at most "
         "shutdown-timeout.");
   if (!lag) return;
   node_.logger().notice(
@@ -61,6 +68,7 @@ void Shutdown::pause_writes() {
     node_.pause().begin(PausePurpose::shutdown, node_.main_worker().loop().now(), Pause::kForEver,
                         dispatch::PauseKind::write);
     end_ = node_.log().next().bytes();
+    node_.active_site().mark_last_writes();
   });
 }
 
@@ -90,7 +98,8 @@ void Shutdown::tick() {
   departure_.tick();
   drain_.tick();
   if (!is_waiting()) return;
-  if (!(replicas_lag() || file_lags()) || node_.main_worker().loop().now() >= deadline_) finish();
+  const bool lags = replicas_lag() || file_lags() || node_.active_site().do_sites_lag();
+  if (!lags || node_.main_worker().loop().now() >= deadline_) finish();
 }
 
 void Shutdown::report_replicas() const {
@@ -123,6 +132,7 @@ bool Shutdown::must_save() const {
 
 void Shutdown::finish() {
   report_replicas();
+  node_.active_site().report_lagging_sites();
   const bool may_lose = request_.force || node_.policy().is_replica;  // its primary has it, too
   if (node_.aof().is_enabled() && !node_.aof().is_complete()) {
     node_.logger().warning(

@@ -1,4 +1,5 @@
-// Shutdown: ends the node in order: lets replicas catch up, saves the data, then stops the Env.
+// Shutdown: ends the node in order: lets replicas and other active sites catch up, saves the data,
+// then stops the Env.
 //
 //   idle --begin--> waiting_for_replicas --in step or timeout--> saving --> over, or idle again
 //
@@ -24,7 +25,7 @@ class Node;
 struct ShutdownRequest {
   enum class Save : std::uint8_t { by_settings, yes, no };
   Save save = Save::by_settings;
-  bool now = false;         // do not wait for replicas
+  bool now = false;         // do not wait for replicas or sites
   bool force = false;       // stop even if saving fails
   bool is_safe = false;     // go on if this node still has slots, unless forced
   bool hands_over = false;  // also under Sentinels
