@@ -71,6 +71,12 @@ constexpr WorldSpec kWorlds[] = {
        TRY_DO(run_lag_world(seed, trace));
        return {};
      }},
+    {.name = "last_resort",
+     .summary = "active sites that are forgotten or rebuilt keep each write, or save it to a file",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_last_resort_world(seed, trace));
+       return {};
+     }},
     {.name = "operator",
      .summary = "the operator changes whole servers and is killed at each step: no write is lost",
      .run = run_operator_world},

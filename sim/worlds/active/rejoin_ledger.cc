@@ -81,7 +81,7 @@ void RejoinLedger::before_failure(server::Server& failing, std::span<server::Ser
   std::ranges::set_difference(marks, owed_, std::inserter(orphans_, orphans_.end()));
 }
 
-Result<> RejoinLedger::check(server::Server& server, Bytes dropped) const {
+Result<> RejoinLedger::check(server::Server& server, Bytes dropped, bool may_forget) const {
   const auto wrong = [&](Bytes name, Bytes what, Bytes mark) {
     return fail(fmt::format("{}{} {} {}", tag_, name, what, mark));
   };
@@ -95,7 +95,7 @@ Result<> RejoinLedger::check(server::Server& server, Bytes dropped) const {
     for (const std::string& mark : all) {
       if (!is_addition(mark) && name != "marks") continue;
       const bool is_done = (name == "jobs" || name == "open") && all.contains("done" + mark);
-      if (is_done && found.contains(mark) && filed.empty())
+      if (is_done && found.contains(mark) && filed.empty() && !may_forget)
         return wrong(name, "has the finished job", mark);
       if (!is_done && !found.contains(mark) && !filed.contains(mark) &&
           !((name == "jobs" || name == "open") &&
@@ -106,7 +106,8 @@ Result<> RejoinLedger::check(server::Server& server, Bytes dropped) const {
   for (const std::string& mark : all) {
     const std::string name =
         mark.starts_with("renewed") && !orphans_.contains(mark) ? "session" + mark.substr(7) : "";
-    if (!name.empty() && marks_in(server, name).empty() && marks_in(dropped, name).empty())
+    if (!name.empty() && !may_forget && marks_in(server, name).empty() &&
+        marks_in(dropped, name).empty())
       return wrong(name, "is gone after", mark);
   }
   const Marks sum = marks_in(server, "sum");

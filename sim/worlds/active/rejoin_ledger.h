@@ -25,7 +25,9 @@ class RejoinLedger {
   void before_failure(server::Server& failing, std::span<server::Server* const> others,
                       Bytes dropped);
   // `dropped` has the commands of the files that count.
-  Result<> check(server::Server& server, Bytes dropped) const;
+  // A site that has forgotten another one deletes expired keys without waiting for its renewals,
+  // and keeps no trace of a list of jobs that it has emptied. `may_forget` allows for both.
+  Result<> check(server::Server& server, Bytes dropped, bool may_forget) const;
   std::size_t owed() const { return owed_.size(); }
 
  private:

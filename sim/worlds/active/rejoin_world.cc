@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "data/persist/rdb_encoder.h"
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
 #include "protocols/active/writes_for_test.h"
@@ -16,8 +17,10 @@ namespace {
 
 class RejoinScenario {
  public:
-  RejoinScenario(std::uint64_t seed, bool trace)
-      : rng_(seed), world_(rng_.next(), {.faults = draw_calm(), .trace = trace}) {
+  RejoinScenario(std::uint64_t seed, bool trace, bool forgets)
+      : forgets_(forgets),
+        rng_(seed),
+        world_(rng_.next(), {.faults = draw_calm(), .trace = trace}) {
     // The last member is a replica in the first site.
     for (std::size_t at = 0; at <= site_count_; ++at) {
       const std::string name =
@@ -34,14 +37,17 @@ class RejoinScenario {
       step(Duration(rng_.between(2'000, 40'000)));
       write();
       if (rng_.chance(0.03)) operate();
+      if (forgets_ && rng_.chance(0.05)) forget_or_back_up();
     }
     joined_ = site_count_;
     world_.heal();
     if (!settle()) return failure("the sites did not converge");
+    if (primaries()[0]->active_site().data().find(0, kDeletedKey) != nullptr)
+      return failure("a backup has brought back a deleted key");
     const std::string dropped = collect_files();
     std::size_t owed = 0;
     for (const RejoinLedger& ledger : ledgers_) {
-      if (const Result<> checked = ledger.check(*primaries()[0], dropped); !checked)
+      if (const Result<> checked = ledger.check(*primaries()[0], dropped, forgets_); !checked)
         return failure(checked.error().text());
       owed += ledger.owed();
     }
@@ -49,6 +55,9 @@ class RejoinScenario {
   }
 
  private:
+  static constexpr Bytes kDeletedKey = "deleted";
+  static constexpr std::size_t kKeeper = 1;  // in "last_resort", this member never fails
+
   struct Member {
     std::size_t site;
     NodeId node;
@@ -138,7 +147,37 @@ class RejoinScenario {
       return cut(members_[at].site, rng_.chance(0.5) ? SIZE_MAX : rng_.below(site_count_));
     if (kind < 6) return say(members_[at], {"SAVE"});
     if (kind == 6) return void(joined_ = site_count_);
-    if (world_.is_up(members_[at].node)) restart(at);
+    if (world_.is_up(members_[at].node) && !(forgets_ && at == kKeeper)) restart(at);
+  }
+
+  // A primary refuses to forget a site that is connected.
+  void forget_or_back_up() {
+    if (rng_.chance(0.5)) {
+      for (Member& member : members_)
+        for (std::size_t site = 0; site < site_count_; ++site)
+          if (rng_.chance(0.5)) say(member, {"ACTIVE", "FORGET", fmt::format("site{}", site)});
+      return;
+    }
+    // Until all sites have once been in step, a backup cannot be told from the first data.
+    for (const Member& member : members_)
+      if (server::Server* const each = server_of(member);
+          each == nullptr || !active::is_confirmed(each->active_site().data().site()))
+        return;
+    server::Server* const server = server_of(members_[kKeeper]);
+    std::string pending;
+    persist::RdbEncoder encoder(pending, {.compression = persist::Compression::off});
+    encoder.begin({});
+    encoder.select_db(0);
+    server->keyspace().for_each(0, [&](const store::Entry& entry) {
+      encoder.key(
+          persist::rdb_type(entry), entry.key(),
+          {.expires_at = entry.has_expiry() ? std::optional(entry.expiry()) : std::nullopt});
+      encoder.value(entry);
+    });
+    encoder.key(persist::RdbType::string, kDeletedKey, {});
+    encoder.encode_string("old");
+    encoder.end();
+    encoder.take(backup_);
   }
 
   // Cuts a site off from another one, or from all.
@@ -168,6 +207,10 @@ class RejoinScenario {
     world_.crash(member.node, rng_.chance(0.3) ? CrashKind::power_cut : CrashKind::kill);
     member.client->close();
     if (rng_.chance(0.3)) world_.disk(member.node).wipe();
+    if (!backup_.empty() && rng_.chance(0.6)) {
+      world_.disk(member.node).wipe();
+      world_.disk(member.node).put("/data/dump.rdb", backup_);
+    }
     world_.after(Duration(rng_.between(10'000, 1'500'000)),
                  [this, node = member.node] { world_.restart(node); });
     if (at != first_primary_) return;
@@ -180,7 +223,7 @@ class RejoinScenario {
 
   // ---- Checks.
 
-  // Returns all files that nodes have reported. They excuse nothing unless journals may overflow.
+  // Returns all files that nodes have reported. They excuse nothing unless the last resort applies.
   std::string collect_files() {
     for (const Member& member : members_)
       if (server::Server* const server = server_of(member))
@@ -188,7 +231,7 @@ class RejoinScenario {
           if (name.contains("-site-"))
             files_[name] = world_.disk(member.node).content("/data/" + name).value_or("");
     std::string dropped;
-    for (const auto& [name, text] : files_) dropped += overflows_ ? text : "";
+    for (const auto& [name, text] : files_) dropped += overflows_ || forgets_ ? text : "";
     return dropped;
   }
 
@@ -238,6 +281,7 @@ class RejoinScenario {
     return fail(out + world_.logs());
   }
 
+  const bool forgets_;
   Rng rng_;
   const std::size_t site_count_ = 2 + rng_.below(3);
   const bool overflows_ = rng_.chance(0.35);
@@ -247,12 +291,17 @@ class RejoinScenario {
   std::vector<Member> members_;
   std::array<RejoinLedger, 2> ledgers_{RejoinLedger("{a}"), RejoinLedger("{b}")};
   std::map<std::string, std::string> files_;
+  std::string backup_;
 };
 
 }  // namespace
 
 Result<std::size_t> run_rejoin_world(std::uint64_t seed, bool trace) {
-  return RejoinScenario(seed, trace).run();
+  return RejoinScenario(seed, trace, false).run();
+}
+
+Result<std::size_t> run_last_resort_world(std::uint64_t seed, bool trace) {
+  return RejoinScenario(seed, trace, true).run();
 }
 
 }  // namespace banyan::sim

@@ -20,6 +20,11 @@ TEST(RejoinWorld, keeps_each_write_once) {
   EXPECT_GT(owed, 50 * seeds.count);
 }
 
+TEST(LastResortWorld, keeps_or_saves_each_write_of_sites_that_are_forgotten_or_rebuilt) {
+  for (const std::uint64_t seed : seeds_for_test(8))
+    ASSERT_TRUE(run_last_resort_world(seed)) << "dev sim last_resort --seed " << seed;
+}
+
 TEST(RejoinWorld, holds_for_the_seeds_that_once_failed) { expect_failed_seeds_to_hold("rejoin"); }
 
 }  // namespace
