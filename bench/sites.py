@@ -2,7 +2,8 @@
 """What a second site that takes writes costs, and how soon it has them (active-site).
 
 usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
-                [--only NAME] [--replica] {cost,lag,cut,hot,outage} BANYAN-SERVER
+                [--megabytes N] [--only NAME] [--replica]
+                {cost,lag,cut,hot,outage,replay} BANYAN-SERVER
 
 cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
       peer, of one that has a replica instead, and of one that has neither.
@@ -16,10 +17,15 @@ hot   The same with one key that gets all writes, and goes on getting some. Then
 outage  Both sites write far more than their backlog of 100 MB while they are apart, and one of
       them saves a snapshot. Its memory, and the processor time and the longest wait of a client
       during the writes, the snapshot and the merge.
+replay  A site restarts without data while it is cut off, and takes 200 MB of writes. It then copies
+      the other site and replays them. The longest wait of a client in each primary and replica,
+      in processor time of the thread that serves the client.
 """
 import argparse
 import contextlib
+import itertools
 import os
+import random
 import re
 import socket
 import statistics
@@ -39,6 +45,15 @@ HOT_KEYS = {"counter": "INCR k", "leaderboard": "ZINCRBY k 1 a", "session": "HSE
             "flag": "SET k v",
             "queue": "RPUSH k a; LPOP k", "recent": "LPUSH k a; LTRIM k 0 99", "log": "RPUSH k a",
             "stream": "XADD k MAXLEN 1000 * f v"}
+# {n} counts the writes, and {r} is a random number below 10,000.
+REPLAYED = {"counter": "INCR k", "flag": "SET k {n}", "leaderboard": "ZINCRBY k 1 player:{r}",
+            "session": "HSET k field:{r} {n}; EXPIRE k 86400",
+            "visitors": "SADD k user:{r}; SREM k user:1{r}; SADD k user:1{r}",
+            "queue": "RPUSH k job:{n}; LPOP k", "recent": "LPUSH k item:{n}; LTRIM k 0 99",
+            "stream": "XADD k MAXLEN 1000 * f {n}", "counters": "INCR key:{r}",
+            "keys": "SET key:{n} 0123456789012345678901234567890123456789",
+            "log": "RPUSH k line:{n}", "members": "SADD k user:{n}",
+            "ranking": "ZADD k {r} user:{n}", "events": "XADD k * f {n}"}
 
 
 class Site(Server):
@@ -280,6 +295,66 @@ def measure_outage(program: str, writes: int) -> None:
         report("merge", lambda: all(field(site, b"fresh_bytes") == 0 for site in sites))
 
 
+def longest_processor_wait(server: Server, done: threading.Event, waits: list[float]) -> None:
+    """The server has one worker, which runs in its first thread."""
+    client = Client(server.port)
+    with open(f"/proc/{server.process.pid}/schedstat", "rb", buffering=0) as times:
+        def processor_ms() -> float:
+            return int(os.pread(times.fileno(), 100, 0).split()[0]) / 1e6
+        before = processor_ms()
+        while not done.is_set():
+            client.call(b"GET", b"probe")
+            before, spent = processor_ms(), before
+            waits[0] = max(waits[0], before - spent)
+            time.sleep(0.001)
+
+
+def fill_journal(site: Site, commands: str, size: int) -> None:
+    client, numbers = Client(site.port), itertools.count()
+    while field(site, b"unsent_bytes") < size:
+        texts = (commands.format(n=next(numbers), r=random.randrange(10_000)) for _ in range(5000))
+        write(client, ";".join(texts), 1)
+
+
+def measure_replay(program: str, name: str, megabytes: int) -> None:
+    ports, cores, done = two_ports(), os.sched_getaffinity(0), threading.Event()
+    with contextlib.ExitStack() as servers:
+        ams = servers.enter_context(Site(program, 0, ports, cores))
+        with Site(program, 1, ports, cores):
+            wait_for_peer(ams)
+            write(Client(ams.port), REPLAYED[name].format(n="first", r=1), 1)
+            while field(ams, b"fresh_bytes") > 0 or field(ams, b"unsent_bytes") > 0:
+                time.sleep(0.1)
+        link([ams], False)
+        fra = servers.enter_context(Site(program, 1, [0, ports[1]], cores))
+        fra.ports = ports
+        probed = [fra, servers.enter_context(Replica(program, fra, cores)),
+                  ams, servers.enter_context(Replica(program, ams, cores))]
+        for site in (ams, fra):
+            Client(site.port).call(b"WAIT", b"1", b"20000")
+        fill_journal(fra, REPLAYED[name], megabytes << 20)
+        Client(fra.port).call(b"WAIT", b"1", b"60000")
+        time.sleep(1)
+        waits = [[0.0] for _ in probed]
+        probes = [threading.Thread(target=longest_processor_wait, args=(server, done, longest))
+                  for server, longest in zip(probed, waits)]
+        for each in probes:
+            each.start()
+        began = time.monotonic()
+        link([ams, fra], True)
+        while not all(b"active_state:online" in Client(site.port).call(b"ACTIVE", b"STATUS")
+                      and field(site, b"fresh_bytes") == 0 for site in (ams, fra)):
+            time.sleep(0.1)
+        took = time.monotonic() - began
+        for site in (ams, fra):
+            Client(site.port).call(b"WAIT", b"1", b"60000")
+        time.sleep(0.5)
+        done.set()
+        for each in probes:
+            each.join()
+        print(f"{name:<12}{took:>8.1f} s" + "".join(f"{ms:>9.0f} ms" for ms, in waits), flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -289,9 +364,10 @@ def main() -> None:
     parser.add_argument("--keys", type=int, default=10_000_000)
     parser.add_argument("--writes", type=int,
                         help="12,000,000 for cut, 500,000 for hot, 2,000,000 for outage")
-    parser.add_argument("--only", choices=list(HOT_KEYS))
+    parser.add_argument("--megabytes", type=int, default=200)
+    parser.add_argument("--only", choices=list(HOT_KEYS | REPLAYED))
     parser.add_argument("--replica", action="store_true")
-    parser.add_argument("what", choices=["cost", "lag", "cut", "hot", "outage"])
+    parser.add_argument("what", choices=["cost", "lag", "cut", "hot", "outage", "replay"])
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
     if options.what == "cost":
@@ -302,6 +378,11 @@ def main() -> None:
         measure_cut(options.program, options.keys, options.writes or 12_000_000)
     elif options.what == "outage":
         measure_outage(options.program, options.writes or 2_000_000)
+    elif options.what == "replay":
+        print(f"{'':<12}{'linked':>10}{'replaying':>12}{'replica':>12}{'merging':>12}"
+              f"{'replica':>12}")
+        for name in [options.only] if options.only else REPLAYED:
+            measure_replay(options.program, name, options.megabytes)
     else:
         print(f"{'':<12}{'merged, longest wait':>22}{'a site is away':>22}{'at rest':>22}"
               f"{'a write':>12}")

@@ -3,7 +3,8 @@
 //
 // The first byte says what the rest is: a section; standings, a report, a compressed message or a
 // copy; a saved state or traces; a log; or lines of commands, for which a section is made that is
-// concurrent with some writes of this site. One value has such a section replayed after a copy.
+// concurrent with some writes of this site. Two values have such a section replayed after a copy,
+// one of them behind enough writes for it to be folded.
 #include <cstdint>
 #include <ranges>
 
@@ -45,6 +46,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) return 0;
   const Bytes input(reinterpret_cast<const char*>(data) + 1, size - 1);
   if (data[0] == 'r') return replay(input), 0;
+  if (data[0] == 'f') {
+    std::string lines;
+    for (int i = 0; i < 2100; ++i) lines += "INCR !\n";
+    return replay(lines += input), 0;
+  }
   static TestSites sites(2);
   TestSite& site = sites[0];
   site.start();

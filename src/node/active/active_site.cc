@@ -397,9 +397,9 @@ active::Peers::Limit ActiveSite::journal_limit() {
   // The journal that comes with a copy must not push out the writes that are still to be replayed.
   const bool is_copying = context_->now() < context_->copies_until;
   if (is_copying) bytes += SiteData::kSpareBytes;
-  // Clients wait while a site that copies another one searches its journal for each piece.
+  // A replay needs several times as much memory as the writes that it cannot fold.
   if (context_->copier != nullptr)
-    bytes = std::min(bytes, std::max(memory_bytes, kReplayedBytesMin));
+    bytes = std::min(bytes, std::max(memory_bytes, kReplayedBytesMin) + context_->copied_bytes);
   // However small the backlog is, recent writes are spared. Otherwise a site that is following or
   // copying this one would immediately lack trimmed writes.
   const std::optional<active::Time> snapshot_time = senders_->earliest_snapshot_time();

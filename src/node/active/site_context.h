@@ -39,7 +39,7 @@ struct SiteContext {
     result.node = id;
     return result;
   }
-  // Notes that a copy is under way. Each of its pieces requires a pass over the whole journal, so
+  // Notes that a copy is under way. The source passes over its whole journal for each piece, so
   // this returns false while a long journal is being trimmed anyway.
   bool prepare_copy() {
     const bool was_wanted = now() < copies_until;
@@ -77,6 +77,7 @@ struct SiteContext {
   // sent in the meantime.
   SiteLink* copier = nullptr;
   active::Slots copying;
+  std::size_t copied_bytes = 0;  // what the present copy has added to the journal
   // The writes of these slots are held back after the copy as well, until the site keeps the log up
   // to `copied_at`. A replica that was promoted without the copy would replay the same writes
   // again.

@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
 constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
+constexpr Duration kPreparationSlice = 1ms;
 // This many outstanding requests are enough for a round trip of half a second.
 constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
@@ -174,6 +175,12 @@ bool SiteLink::on_turn() {
   const Instant start = loop.precise_now();
   const Instant end =
       start + std::clamp(start - paused_at_.value_or(start), kMergeSlice, kMergeSliceMax);
+  // The preparation of a copy must outrun the clients that write to its keys, so it gets more time.
+  if (has_copy() && !read_journal_for_copy(
+                        start + std::clamp(4 * (end - start), kPreparationSlice, kMergeSliceMax))) {
+    paused_at_ = loop.precise_now();
+    return true;
+  }
   bool is_indexed = is_complete_ || has_copy(), goes_on = true;
   while (!is_indexed && loop.precise_now() < end) is_indexed = !context_.data.index_some();
   const auto merge = [&] {
@@ -271,11 +278,16 @@ void SiteLink::ask_for_copy() {
     // A new writer ensures that those positions are not used again.
     context_.data.begin_writer();
     replayer_ = random_seed(context_.node.env()) | 1;
+    journal_bytes_ = context_.data.site().journal().section_bytes();
     copy_connection_.emplace(context_.node, address_);
   }
   context_.copying = to_copy_;
   if (!context_.prepare_copy()) return;
-  copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_), ""},
+  Slots piece;
+  context_.data.alone([&] {
+    piece = active::next_piece(context_.data.site(), to_copy_, journal_bytes_, context_.data);
+  });
+  copy_connection_->ask({"COPY", context_.data.site().name(), standing(piece), ""},
                         [this](resp::Value reply) { on_copy(std::move(reply)); });
 }
 
@@ -283,8 +295,16 @@ void SiteLink::ask_for_copy() {
 // the writes that this one will need next.
 void SiteLink::on_copy(resp::Value reply) {
   if (reply.kind == resp::Value::Kind::array) {
-    copy_bytes_.set(reply.items.empty() ? 0 : reply.items[0].text.capacity());
-    copy_ = std::move(reply);
+    // The first item has the keys, and the others are the libraries of functions.
+    std::vector<resp::Value>& items = copy_.emplace(std::move(reply)).reply.items;
+    if (items.empty()) return;
+    copy_bytes_.set(items[0].text.capacity());
+    copy_bytes_.measure(context_.node.env().thread_memory(), [&] {
+      items[0].text = active::uncompressed(std::move(items[0].text));
+      copy_->copy = active::read_copy(items[0].text);
+    });
+    for (const resp::Value& library : std::span(items).subspan(1))
+      copy_->copy.functions.emplace_back(library.text);
     return;
   }
   if (!receiver_) receiver_.emplace(context_.node);
@@ -299,24 +319,51 @@ void SiteLink::ask_for_part() {
   });
 }
 
-// Replaces slots by the copy that has arrived. Small slots come in one reply, whose first item has
-// the keys and whose further items are the libraries of functions. A large slot is in receiver_.
+// Small slots come in one reply, and a large slot is in receiver_. The copy is empty if it cannot
+// be read.
+active::Copy& SiteLink::arrived_copy() {
+  if (copy_) return copy_->copy;
+  if (*receiver_->result()) return receiver_->copy();
+  context_.node.logger().warning("The copy of a slot from {} cannot be read: {}", site_,
+                                 receiver_->result()->error().describe());
+  return copy_.emplace().copy;
+}
+
+// Returns true if the copy can be taken in a short step.
+bool SiteLink::read_journal_for_copy(Instant end) {
+  constexpr std::size_t kWritesAtOnce = 256;
+  SiteData& data = context_.data;
+  bool is_ready = false;
+  (void)context_.prepare_copy();
+  context_.node.main_worker().alone([&] {
+    data.read();
+    copy_bytes_.measure(context_.node.env().thread_memory(), [&] {
+      do
+        is_ready =
+            active::prepare_copy(data.site(), arrived_copy(), protocol_ >= 3, kWritesAtOnce, data);
+      while (!is_ready && context_.node.main_worker().loop().precise_now() < end);
+    });
+  });
+  return is_ready;
+}
+
+// Replaces slots by the copy that has arrived.
 void SiteLink::take_copy() {
-  resp::Value reply = std::exchange(copy_, std::nullopt).value_or(resp::Value());
-  active::Copy copy;
-  if (!reply.items.empty()) {
-    reply.items[0].text = active::uncompressed(std::move(reply.items[0].text));
-    copy = active::read_copy(reply.items[0].text);
-    for (const resp::Value& library : std::span(reply.items).subspan(1))
-      copy.functions.emplace_back(library.text);
-  }
-  const bool is_streamed = receiver_ && *receiver_->result();
-  if (receiver_ && !is_streamed)
-    context_.node.logger().warning("The copy of a slot from {} cannot be read: {}", site_,
-                                   receiver_->result()->error().describe());
+  active::Site& site = context_.data.site();
+  const std::size_t before = site.journal().section_bytes();
   const Slots taken =
-      active::take_copy(context_.data.site(), is_streamed ? receiver_->copy() : copy, to_copy_,
-                        replayer_, protocol_ >= 3, context_.data);
+      active::take_copy(site, arrived_copy(), to_copy_, replayer_, protocol_ >= 3, context_.data);
+  context_.copied_bytes += site.journal().section_bytes() - before;
+  // The writes that were read for a long replay take time to free.
+  auto held = context_.new_charge();
+  copy_bytes_.pass_to(*held, INT64_MAX);
+  context_.node.main_worker().loop().offload(
+      [read = std::shared_ptr<void>(std::move(arrived_copy().preparation)), held]() mutable {
+        read.reset();
+        held->set(0);
+      },
+      [] {});
+  copy_.reset();
   context_.data.peers().on_copy(site_, taken);
   copy_bytes_.set(0);
   receiver_.reset();
@@ -339,6 +386,7 @@ void SiteLink::end_copy() {
   if (context_.copier != this) return;
   context_.copier = nullptr;
   context_.copying = {};
+  context_.copied_bytes = 0;
 }
 
 }  // namespace banyan::node

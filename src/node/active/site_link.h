@@ -59,6 +59,8 @@ class SiteLink {
   void ask_for_part();
   bool has_copy() const { return copy_ || (receiver_ && receiver_->result()); }
   bool is_blocked() const { return !to_copy_.empty() && !context_.data.set_aside_error().empty(); }
+  active::Copy& arrived_copy();
+  bool read_journal_for_copy(Instant end);
   void take_copy();
 
   SiteContext& context_;
@@ -92,7 +94,12 @@ class SiteLink {
   active::Slots to_copy_;
   Instant needs_copy_since_{};
   active::Writer replayer_ = 0;
-  std::optional<resp::Value> copy_;
+  std::size_t journal_bytes_ = 0;  // when the copy began
+  struct SmallCopy {
+    resp::Value reply;
+    active::Copy copy{};  // holds views of the reply
+  };
+  std::optional<SmallCopy> copy_;
   std::optional<SlotReceiver> receiver_;  // used instead of copy_ for a large slot
 };
 

@@ -5,11 +5,14 @@
 //              it has writes that the other site lacks, it takes them from its former journal: it
 //              merges those that can be merged, and replays the others (replay.h). Slots that are
 //              too large to be sent in one step are streamed (streamed_copy.h).
-// Invariants   All of that is one transaction of the log, and afterwards the site has all writes
+// Cost         The journal is read beforehand, in short steps that change nothing. Taking the copy
+//              then costs time for the keys and cells of its slots, and not for each write.
+// Invariants   Taking a copy is one transaction of the log, and afterwards the site has all writes
 //              that either site had.
 // Threads      The caller is alone on the node.
 #pragma once
 
+#include "protocols/active/lacked_writes.h"
 #include "protocols/active/site.h"
 
 namespace banyan::active {
@@ -27,19 +30,39 @@ struct Copy {
   Bytes state;  // a packed SlotState
   std::map<KeyName, Key> keys;
   std::vector<Bytes> functions;  // the libraries
+
+  // The progress of prepare_copy().
+  struct Preparation {
+    SlotState state;
+    std::uint64_t forgets;  // of the journal at the start
+    LackedWrites ours;
+    Traces theirs;
+    std::size_t traced = 0;  // the number of their sections that `theirs` has
+    // The keys are read in *rounds*, each of which finds the writes that came during the last one.
+    std::optional<KeyName> next{};  // nullopt between two rounds
+    std::size_t read_before = 0, read_in_last_round = SIZE_MAX;
+    bool is_ready = false;
+  };
+  std::unique_ptr<Preparation> preparation;
 };
 
 // Returns the first few of `slots`, which have about `bytes` bytes, and their actual size. Each
 // slot counts with `bytes_per_slot` besides its keys.
 std::pair<Slots, std::size_t> first_slots(const Slots& slots, std::size_t bytes,
                                           std::size_t bytes_per_slot, Data& data);
+// Returns the first of `slots` that a site should ask for at once, so that their replay is short.
+// `journal_bytes` is the size of its journal before the copy.
+Slots next_piece(const Site& site, const Slots& slots, std::size_t journal_bytes, Data& data);
 std::string make_copy(Bytes state, const Slots& slots, Data& data);
 // The result holds views of `bytes`. Its state is empty if they cannot be read.
 Copy read_copy(Bytes bytes);
 
+// Reads about `work` of the writes that take_copy() will need. Returns true if little is left, or
+// if clients write faster than this reads. The site may go on working between two calls.
+bool prepare_copy(Site& site, Copy& copy, bool may_cover, std::size_t work, Data& data);
 // Applies a copy, and returns the slots that it contained. The result is empty if the copy cannot
 // be read or has slots outside `wanted`. `writer` is used only for the replays of this copy.
-// `may_cover` is false if the other site knows no Cover.
+// `may_cover` is false if the other site knows no Cover. It does what prepare_copy() has left.
 Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, bool may_cover,
                 Data& data);
 

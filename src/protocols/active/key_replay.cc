@@ -31,7 +31,8 @@ class KeyReplay {
     if (removal_) remove_key(*removal_);
     begin_stream();
     for (const Step& step : steps_)
-      if (!run_step(step)) (step.is_ours ? loses_ours_ : loses_theirs_) = true;
+      if (!(key_.is_folded ? run_folded_step(step) : run_step(step)))
+        (step.is_ours ? loses_ours_ : loses_theirs_) = true;
     if (key_.is_contested()) end_stream();
     // What survives a removal keeps the deadline that the key had where it was added.
     if ((!existed || !key_.exists) && deadline != kNoExpiry)
@@ -97,6 +98,9 @@ class KeyReplay {
     }
     return std::ranges::all_of(steps_, [&](const Step& step) {
       const Parsed each(step);
+      adds_entries_ = adds_entries_ || each.edit.type == Type::stream;
+      needs_elements_ =
+          needs_elements_ || each.is_by_index() || each.write.name == short_name("linsert");
       if (!each.is_by_index()) return out_.may_cover || each.edit.type != Type::stream;
       return (each.write.note && each.write.note->content.contains('#')) ||
              (!key_.is_contested() && step.site == steps_[0].site);
@@ -155,17 +159,38 @@ class KeyReplay {
     if (edit.action != Action::put && edit.action != Action::remove)
       return write(parsed.write.words);
     if (edit.is_expiry) return !has_expired(edit, step) || write(parsed.write.words);
-    return std::ranges::all_of(edit.cells, [&](const Edit::Cell& cell) {
+    Command words;
+    for (const Edit::Cell& cell : edit.cells) {
       const Traces::Times theirs = step.is_ours ? key_.their_times(cell.name) : Traces::Times();
-      if (edit.action == Action::remove && theirs.put != 0) return true;
-      if (edit.type != Type::set && theirs.put > step.dot.time)
-        return report_value(step, cell), true;
+      if (edit.action == Action::remove && theirs.put != 0) continue;
+      if (edit.type != Type::set && theirs.put > step.dot.time) {
+        report_value(step, cell);
+        continue;
+      }
       if (edit.type != Type::set &&
           (theirs.change != 0 || key_.is_foreign || step.dot.time < key_.untraced_until))
         loses_theirs_ = true;
-      return write(edit.action == Action::put ? put_command(edit.type, name_, cell)
-                                              : remove_command(edit.type, name_, cell.name));
-    });
+      const Command one = edit.action == Action::put ? put_command(edit.type, name_, cell)
+                                                     : remove_command(edit.type, name_, cell.name);
+      words.insert(words.end(), one.begin() + (words.empty() ? 0 : 2), one.end());
+    }
+    return words.empty() || write(words);
+  }
+
+  // Without the writes that were folded away, the key can be empty at a time when ours was not. It
+  // gets its deadline back when it exists again.
+  bool run_folded_step(const Step& step) {
+    if (step.dot > key_.emptied && !std::exchange(is_after_emptying_, true))
+      carried_deadline_ = kNoExpiry;
+    const store::Entry* const before = entry();
+    if (before != nullptr) carried_deadline_ = before->expiry();
+    const bool has_run = run_step(step);
+    if (before != nullptr) return has_run;
+    if (entry() == nullptr)
+      carried_deadline_ = Parsed(step).edit.deadline.value_or(carried_deadline_);
+    else if (carried_deadline_ != kNoExpiry)
+      write({"PEXPIREAT", name_, std::to_string(carried_deadline_)});
+    return has_run;
   }
 
   bool set_deadline(const Parsed& parsed, const Step& step) {
@@ -194,6 +219,7 @@ class KeyReplay {
 
   bool change_list(const Parsed& parsed) {
     const Write& given = parsed.write;
+    if (!needs_elements_) return write(given.words);
     if (elements_.empty() && entry() != nullptr && type_of(*entry()) == Type::list) {
       const values::ListView list(entry()->body());
       IntegerText room;
@@ -232,6 +258,7 @@ class KeyReplay {
     if (stream() != nullptr)
       for (const auto& [name, group] : stream()->groups())
         their_positions_[std::string(name)] = group.last_id;
+    if (!adds_entries_) return;
     StreamHistory history;
     const auto nothing = std::make_shared<const Seen>();
     for (const Step& step : steps_) {
@@ -314,6 +341,10 @@ class KeyReplay {
   std::optional<Step> removal_;
   std::optional<UnixMs> their_deadline_;  // nullopt if they lack the key
   bool loses_ours_ = false, loses_theirs_ = false;
+  UnixMs carried_deadline_ = kNoExpiry;
+  bool is_after_emptying_ = false;
+  bool adds_entries_ = false;                            // some step adds to a stream
+  bool needs_elements_ = false;                          // some step looks for an element of a list
   std::unordered_map<std::uint64_t, Element> elements_;  // by name_hash()
   std::set<Id> added_;
   std::map<std::string, Id> their_positions_;

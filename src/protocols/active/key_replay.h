@@ -30,6 +30,11 @@ struct ReplayedKey {
   Time untraced_until = 0;             // until then they may have changed the key without a trace
   bool is_foreign = false;             // and we have never had any of their data
   std::function<Traces::Times(Bytes cell)> their_times{};
+  // If `ours` were folded (folded_writes.h): the writes that were combined, and the last write that
+  // left our key empty.
+  bool is_folded = false;
+  std::vector<Fold> folds{};
+  Dot emptied{};
 
   bool is_contested() const { return their_time != 0 || untraced_until != 0 || !theirs.empty(); }
 };

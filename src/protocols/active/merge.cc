@@ -88,7 +88,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   if (!is_indexed && out == nullptr) return run.taken;
   find_some_keys(section, some_keys_);
   if (is_indexed) {
-    (void)journal_.index(journal_.end() - 1);
+    constexpr std::size_t kIndexedAtOnce = 64 * 1024;
+    if (!journal_.index(journal_.end() - 1, may_be_busy ? kIndexedAtOnce : SIZE_MAX))
+      return {.is_busy = true};
     if (journal_.prefetch(some_keys_, window.context) && may_be_busy && read_ahead(run))
       return {.is_busy = true};
     journal_.take_over_last(window.unseen);

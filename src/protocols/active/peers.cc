@@ -42,7 +42,6 @@ Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
   Standing standing{.has = site.has().only(slots),
                     .trimmed = site.trimmed().only(slots),
                     .rested = site.rested().only(slots),
-                    .journal_bytes = site.journal().section_bytes(),
                     .confirmed = site.confirmed().only(slots)};
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
     standing.keys += data.keyspace().database(database).size();
@@ -237,7 +236,7 @@ bool Peers::trim(const Limit& limit, Data& data) {
     const bool is_useless =
         bytes > limit.useless_bytes && !stable.has(useless) && section.is_in(useless);
     const bool is_forced = (bytes > limit.bytes || is_useless) && section.time <= limit.spared;
-    if (end >= trimmable_end_ && !is_forced) break;
+    if (end >= trimmable_end_ && !is_forced && !section.had->empty()) break;
     if (end - journal.first() == kSectionsAtOnce || traced > kTracedBytesAtOnce) {
       Site::write_trim(to, stable, data, confirmed());
       return true;

@@ -47,8 +47,8 @@ struct Standing {
   Slots copying{};           // slots that it is about to replace by copies
   std::size_t followed = 0;  // the number of third sites that it is following
   unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
-  std::uint64_t node = 0;  // a random number that identifies the process
-  std::size_t journal_bytes = 0;
+  std::uint64_t node = 0;         // a random number that identifies the process
+  std::size_t journal_bytes = 0;  // what an earlier version searches for each piece of a copy
   Progress confirmed{};
   std::size_t keys = 0;  // in all slots of the node
 

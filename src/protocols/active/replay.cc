@@ -6,24 +6,21 @@
 
 namespace banyan::active {
 
-Replay::Replay(const Site& site, const SlotState& theirs, bool may_cover, Data& data)
-    : site_(site), theirs_(theirs), data_(data), out_{Block(data), may_cover} {
-  const Journal& journal = site.journal();
-  for (auto number = journal.first(); number < journal.end(); journal.sections().pass(number++)) {
-    const Section section = journal.at(number);
-    const Slots lacking = section.lacking_in(theirs.has).only(has_);
-    if (!lacking.empty())
-      our_recent_.add(sections_.emplace_back(section.narrowed(lacking)), theirs.has);
-  }
-  for (const Section& section : theirs.sections) their_all_.add(section, has_);
-}
+Replay::Replay(const Site& site, const SlotState& theirs, LackedWrites& ours,
+               const Traces& their_all, bool may_cover, Data& data)
+    : site_(site),
+      theirs_(theirs),
+      ours_(ours),
+      their_all_(their_all),
+      data_(data),
+      out_{Block(data), may_cover} {}
 
 void Replay::remember(const KeyName& name) {
   const auto& [database, key] = name;
   const Slot slot = store::slot_of(key);
   const store::Entry* const entry = data_.find(database, key);
   const Time trimmed = our_trimmed_.find(theirs_.has, slot, database, key).key;
-  const Time time = std::max(trimmed, our_recent_.find(theirs_.has, slot, database, key).key);
+  const Time time = std::max(trimmed, ours_.last_time(name));
   if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) return;
   keys_[name] = {.value = whole_commands(key, entry),
                  .exists = entry != nullptr,
@@ -32,28 +29,35 @@ void Replay::remember(const KeyName& name) {
                  .is_whole = trimmed != 0};
 }
 
-void Replay::add_steps(const Section& section, const Progress& known, bool is_ours) {
-  // If the other side has all that an earlier replay covers, its whole keys are obsolete.
+void Replay::add_our_steps(const Progress& merged) {
+  // Without a cover, other sites will still send their own writes.
+  if (!theirs_.has.has(merged)) unmerged_.emplace(merged, out_.may_cover ? "" : site_.name());
+  for (auto& [name, key] : keys_) {
+    std::size_t work = SIZE_MAX;
+    if (unmerged_) (void)unmerged_->read(site_.journal(), name, true, work);
+    (unmerged_ ? *unmerged_ : ours_).pass_to(name, key);
+  }
+}
+
+void Replay::add_steps(const Section& section) {
+  // If we have all that an earlier replay covers, its whole keys are obsolete.
   const Cover cover = section.cover().value_or(Cover());
-  const Slots obsolete = cover.writes.without(known.lacking(cover.writes));
+  const Slots obsolete = cover.writes.without(has_.lacking(cover.writes));
   Writes writes(section);
   while (const Write* const write = writes.next()) {
     const Dot dot{section.time, section.writer, write->position};
     const auto add = [&](auto& each, std::size_t word) {
       auto& [name, key] = each;
       const Slot slot = store::slot_of(name.second);
-      const Seen* const seen = section.had->at(slot) != nullptr ? known.at(slot) : nullptr;
+      const Seen* const seen = section.had->at(slot) != nullptr ? has_.at(slot) : nullptr;
       const bool is_whole = cover.has_whole_keys && write->origin.writer == 0;
-      if (seen == nullptr || seen->has(dot) || seen->has(write->first_dot(section)) ||
-          (is_whole && obsolete.at(slot) != nullptr))
-        return;
-      (is_ours ? key.ours : key.theirs)
-          .push_back({dot, write->first_dot(section), write->raw, word, section.site, is_ours});
-      key.is_whole = key.is_whole || (is_ours && is_whole);
+      if (seen == nullptr || seen->has(dot)) return;
+      if (const std::optional<Fold> fold = Fold::in(*write))
+        key.has_trimmed_rival = key.has_trimmed_rival || fold->is_split_by(*seen);
+      else if (!seen->has(write->first_dot(section)) && !(is_whole && obsolete.at(slot) != nullptr))
+        key.theirs.push_back(
+            {dot, write->first_dot(section), write->raw, word, section.site, false});
     };
-    if (is_ours && write->is_flush() && untraced_.at(site_.own_slots().spans()[0].first) != nullptr)
-      data_.on_conflict({Conflict::Kind::uncertain, write->database, "", "", upper(write->words[0]),
-                         std::string(section.site)});
     for (auto each = keys_.begin(); write->is_flush() && each != keys_.end(); ++each)
       if (write->name == short_name("flushall") || each->first.first == write->database)
         add(*each, 0);
@@ -68,6 +72,29 @@ void Replay::add_steps(const Section& section, const Progress& known, bool is_ou
   }
 }
 
+// Our flushes spare the data that they had not seen. That is reported once, with the first slot.
+void Replay::report_flushes(const Progress& merged) {
+  const Journal& journal = site_.journal();
+  const Slot slot = site_.own_slots().spans()[0].first;
+  if (untraced_.at(slot) == nullptr) return;
+  std::map<Journal::Ref, unsigned> flushes;
+  for (unsigned database = 0; database < data_.keyspace().database_count(); ++database) {
+    Journal::Chain without_writes{0, 0, UINT64_MAX, journal.first(), database};
+    std::vector<Journal::Ref> refs;
+    (void)journal.follow(without_writes, 0, refs);
+    for (const Journal::Ref ref : refs) flushes.emplace(ref, database);
+  }
+  for (const auto& [ref, database] : flushes) {
+    const Section section = journal.at(journal.number_of(ref));
+    if (section.lacking_in(merged).at(slot) == nullptr ||
+        (!out_.may_cover && section.site != site_.name()))
+      continue;
+    data_.on_conflict({Conflict::Kind::uncertain, database, "", "",
+                       upper(journal.writes_from(ref, database).next()->words[0]),
+                       std::string(section.site)});
+  }
+}
+
 void Replay::write(const Progress& merged, Writer writer, bool has_functions, Block& out) {
   cover_.writes = has_.map(merged, [](Seen& ours, const Seen& theirs) {
     const Seen all = std::exchange(ours, {});
@@ -76,10 +103,10 @@ void Replay::write(const Progress& merged, Writer writer, bool has_functions, Bl
     return !ours.dots().empty();
   });
   if (cover_.writes.empty()) return;
-  // Without a cover, other sites will still send their own writes.
-  for (const Section& section : sections_)
-    if (out_.may_cover || section.site == site_.name()) add_steps(section, merged, true);
-  for (const Section& section : theirs_.sections) add_steps(section, has_, false);
+  add_our_steps(merged);
+  report_flushes(merged);
+  for (const Section& section : theirs_.sections)
+    if (!keys_.empty() && !section.is_in(has_)) add_steps(section);
   for (auto& [name, key] : keys_) write_key(name, key);
   if (has_functions) write_libraries(merged);
   // The section has all slots, or each piece of a copy would leave its slots with another progress.
@@ -107,18 +134,20 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
     return their_all_.find(has_, slot, name.first, name.second, cell);
   };
   key.their_time = key.their_times({}).key;
-  key.has_trimmed_rival = theirs_.traces.find(has_, slot, database, text).key != 0;
+  if (theirs_.traces.find(has_, slot, database, text).key != 0) key.has_trimmed_rival = true;
   if (const Seen* const rested = untraced_.at(slot)) key.untraced_until = rested->latest();
   const bool is_outdated = outdated_.at(slot) != nullptr;
   key.is_foreign = key.untraced_until != 0 && !is_outdated &&
                    has_.at(slot)->common(*theirs_.has.at(slot)) == Seen();
   if (key.exists && !key.is_whole && unrelated_.at(slot) != nullptr) {
-    if (decide_untraced_key(database, text, key, is_outdated, out_)) cover_.has_whole_keys = true;
+    if (!decide_untraced_key(database, text, key, is_outdated, out_)) return write_folds(name, key);
+    cover_.has_whole_keys = true;
     return;
   }
   // A key that only they have, although they have not written it, was removed without a trace.
   if (!key.exists && !key.is_contested() && overflowed_.at(slot) != nullptr) key.is_whole = true;
-  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_))) return;
+  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_)))
+    return write_folds(name, key);
   const store::Entry* const entry = data_.find(database, text);
   const bool wins = key.our_time >= key.their_time && (key.untraced_until == 0 || entry == nullptr);
   if (entry != nullptr ? key.is_contested() : key.their_time != 0)
@@ -127,8 +156,27 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
   cover_.has_whole_keys = cover_.has_whole_keys || wins;
 }
 
+// These follow the writes to the key, because a removal ends the folds before it.
+void Replay::write_folds(const KeyName& name, const ReplayedKey& key) {
+  if (!out_.may_cover) return;
+  for (const Fold& fold : key.folds) {
+    out_.origin = {.time = fold.last.time};
+    out_.add_write(name.first, fold.command(name.second));
+    cover_.has_folds = true;
+  }
+}
+
 void Replay::write_libraries(const Progress& merged) {
   const Slot slot = has_.spans()[0].first;
+  const Journal& journal = site_.journal();
+  Traces our_recent;
+  std::optional<Journal::Number> traced;
+  for (const Journal::Ref ref : journal.functions())
+    if (const Journal::Number number = journal.number_of(ref);
+        std::exchange(traced, number) != number) {
+      const Section section = journal.at(number);
+      our_recent.add(section.narrowed(section.lacking_in(theirs_.has).only(has_)), theirs_.has);
+    }
   std::map<std::string, std::pair<std::string, std::string>> texts;
   for (const auto& [name, text] : libraries_) texts[name].first = text;
   for (const auto& [name, text] : data_.libraries()) texts[name].second = text;
@@ -143,7 +191,7 @@ void Replay::write_libraries(const Progress& merged) {
       return text.empty() ? resp::encode_command({"FUNCTION", "DELETE", each.first})
                           : resp::encode_command({"FUNCTION", "LOAD", "REPLACE", text});
     };
-    const Time our_time = std::max(time_in(our_trimmed_, merged), time_in(our_recent_, merged));
+    const Time our_time = std::max(time_in(our_trimmed_, merged), time_in(our_recent, merged));
     const Time their_time = time_in(their_all_, has_);
     const bool is_only_ours = theirs.empty() && their_time == 0 && unrelated_.at(slot) != nullptr &&
                               outdated_.at(slot) == nullptr;

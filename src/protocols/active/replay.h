@@ -3,37 +3,46 @@
 //
 // Vocabulary   *Ours* is what this site had before the copy, and *theirs* is what it has copied. A
 //              key is *contested* if they may have changed it by a write that we lacked.
-// How it works The site runs those writes again on the copied keys (key_replay.h). They become one
-//              new section that covers them (section.h), and that all sites merge as usual.
+// How it works The site reads and folds those writes beforehand (lacked_writes.h), and runs what
+//              remains on the copied keys (key_replay.h). That becomes one new section which covers
+//              them (section.h), and which all sites merge as usual.
 // Last resort  If some of our writes to a key have left the journal, or cannot run again, the key
 //              is decided as a whole. It keeps our value unless it is contested. Otherwise the
 //              later value wins, or theirs if the time of that is unknown, and the other is set
 //              aside. Keys that we may have changed without a trace follow untraced_key.h.
-// Threads      The caller is alone on the node. It holds views of both journals.
+// Threads      The caller is alone on the node. It holds views of their journal.
 #pragma once
 
-#include "protocols/active/key_replay.h"
+#include "protocols/active/lacked_writes.h"
 #include "protocols/active/site.h"
 
 namespace banyan::active {
 
 class Replay {
  public:
-  Replay(const Site& site, const SlotState& theirs, bool may_cover, Data& data);
+  // `ours` has read all writes to the keys that they lack. `their_all` has the traces of all their
+  // writes, including those in their journal.
+  Replay(const Site& site, const SlotState& theirs, LackedWrites& ours, const Traces& their_all,
+         bool may_cover, Data& data);
 
   // Call this for each key of either site, before it is replaced.
   void remember(const KeyName& name);
-  std::span<const Section> sections() const { return sections_; }  // ours that they lack
   // Replays the writes that `merged` lacks, as a section of `writer`.
   void write(const Progress& merged, Writer writer, bool has_functions, Block& out);
 
  private:
-  void add_steps(const Section& section, const Progress& known, bool is_ours);
+  void add_our_steps(const Progress& merged);
+  void add_steps(const Section& section);  // theirs
+  void report_flushes(const Progress& merged);
   void write_key(const KeyName& name, ReplayedKey& key);
+  void write_folds(const KeyName& name, const ReplayedKey& key);
   void write_libraries(const Progress& merged);
 
   const Site& site_;
   const SlotState& theirs_;
+  LackedWrites& ours_;
+  std::optional<LackedWrites> unmerged_;  // used instead if some of ours could be merged
+  const Traces& their_all_;
   Data& data_;
   Replayed out_;
   const Progress has_ = site_.has().only(theirs_.slots);
@@ -46,8 +55,6 @@ class Replay {
   const Slots outdated_ = unrelated_.only(has_.lacking(theirs_.confirmed))
                               .without(theirs_.has.lacking(site_.confirmed()));
   const Traces our_trimmed_ = site_.traces().only(has_);
-  Traces our_recent_, their_all_ = theirs_.traces;
-  std::vector<Section> sections_;
   std::map<KeyName, ReplayedKey> keys_;
   const std::map<std::string, std::string> libraries_ = data_.libraries();
   Cover cover_;

@@ -49,19 +49,17 @@ void Journal::trim_front() {
   slots_ = {};
 }
 
-// Stored sections are immutable, so all of them are stored again under the same numbers.
 void Journal::forget(const Slots& slots) {
-  if (slots_.only(slots).empty()) return;
-  drop_index();
-  indexed_ = first();
-  by_writer_.clear();
-  covers_.clear();
-  slots_ = {};
-  for (SectionList old = std::exchange(sections_, SectionList(first())); !old.empty();
-       old.pop_front()) {
-    const Section section = old.at(old.first());
-    append(section.narrowed(section.had->without(slots)));
-  }
+  const Slots lost = slots_.only(slots);
+  sections_.forget(lost);
+  if (lost.empty()) return;
+  slots_ = slots_.without(lost);
+  for (auto& [number, writes] : covers_) writes = writes.without(lost);
+  std::erase_if(covers_, [](const auto& cover) { return cover.second.empty(); });
+  if (shards_.empty()) return;
+  generations_.resize(kSlots);
+  for (const Slots::Span& span : lost.spans())
+    for (Slot slot = span.first; slot <= span.last; ++slot) ++generations_[slot];
 }
 
 bool Journal::has_cover_of(const Progress& seen) const {
@@ -112,7 +110,7 @@ void Journal::add_lacked(const Section& section, const Progress& has,
         if (number == end()) continue;
         add(number);
         if (std::ranges::count(numbers, sections_.first()) > 0) return;
-        if (!sections_.header(number).has_all_slots &&
+        if (!sections_.has_all_slots(number) &&
             !Slots::of(std::max(first, ours->first), std::min(last, ours->last))
                  .without(*at(number).had)
                  .empty())
@@ -141,7 +139,7 @@ Journal::Number Journal::last_with(const Seen& dots, Slot slot) const {
   for (const Dot& dot : dots.dots())
     if (const Number number = first_beyond(dot.writer, dot.position - 1);
         number < end() && sections_.header(number).from < dot.position &&
-        (sections_.header(number).has_all_slots || at(number).had->at(slot) != nullptr))
+        (sections_.has_all_slots(number) || at(number).had->at(slot) != nullptr))
       last = std::max(last, number);
   return last;
 }

@@ -59,7 +59,8 @@ class Journal {
   void cut_last(const Write& write);
   void drop_last();  // the section must not be in the index
   void trim_front();
-  // Removes these slots from all sections. This invalidates all refs and views.
+  // Removes these slots from all sections, without reading them. The index no longer finds their
+  // writes, but these take space until their sections are trimmed.
   void forget(const Slots& slots);
 
   // Returns true if `seen` has a write that a section here covers, but lacks that section.
@@ -199,6 +200,9 @@ class Journal {
   Number linked_from_ = 0;  // add() does not read the disk for sections before this one
   ShelvedQueue<Place, 512> places_{1};
   std::vector<Shard> shards_;
+  // For each slot, how often it was forgotten while the index existed; empty if none was. The
+  // number is part of the hash of a key, so that the key begins a new chain of writes.
+  std::vector<std::uint32_t> generations_;
   std::size_t bucket_bytes_ = 0;
   std::deque<Flush> flushes_;
   std::deque<Ref> functions_;

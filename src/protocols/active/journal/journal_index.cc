@@ -2,6 +2,7 @@
 #include <bit>
 
 #include "base/touch.h"
+#include "data/store/keyspace.h"
 #include "protocols/active/journal/journal.h"
 
 namespace banyan::active {
@@ -34,6 +35,7 @@ void Journal::drop_index() {
   flushes_.clear();
   functions_.clear();
   shards_.clear();
+  generations_.clear();
   bucket_bytes_ = 0;
 }
 
@@ -51,7 +53,8 @@ bool Journal::index(Number end, std::size_t bytes) {
       if (write->is_function()) functions_.push_back(add_place(indexed_, *write, {}));
       const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
       for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-        add(indexed_, *write, write->words[i]);
+        if (!section.has_lost_slots || section.had->at(store::slot_of(write->words[i])) != nullptr)
+          add(indexed_, *write, write->words[i]);
     }
     done += section.memory_bytes();
     sections_.pass(indexed_);
@@ -80,7 +83,9 @@ bool Journal::is_on_disk_before(Ref ref, Number from) const {
 
 // The same key name never has the same tag in two databases.
 std::pair<std::size_t, std::uint32_t> Journal::hash_of(unsigned database, Bytes key) const {
-  const std::uint64_t hash = hash_bytes(key, secret_);
+  constexpr std::uint64_t kOdd = 0x9E3779B97F4A7C15;
+  const std::uint64_t hash = hash_bytes(key, secret_) +
+                             (generations_.empty() ? 0 : generations_[store::slot_of(key)] * kOdd);
   return {(hash >> 32) % kShards, (static_cast<std::uint32_t>(hash) + database) & kTagMax};
 }
 

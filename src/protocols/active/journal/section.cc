@@ -6,10 +6,12 @@
 
 namespace banyan::active {
 
+// Earlier versions know no Fold. To them it looks like a whole key, which they never split either.
 std::string Cover::command() const {
   Packer out;
-  out.number(has_whole_keys ? 1 : 0);
+  out.number(has_whole_keys || has_folds ? 1 : 0);
   writes.pack(out);
+  if (has_folds) out.number(has_whole_keys ? 1 : 0);
   return resp::encode_command({"PING", note_text(Note::cover, out.bytes)});
 }
 
@@ -22,6 +24,8 @@ std::optional<Cover> Section::cover() const {
   Unpacker in(note && note->kind == Note::cover ? note->content : "");
   const bool has_whole_keys = in.number(1) != 0;
   Cover found{Progress::unpack(in).only(*had), has_whole_keys};
+  found.has_folds = !in.is_at_end();
+  if (found.has_folds) found.has_whole_keys = in.number(1) != 0;
   return found.writes.empty() ? std::nullopt : std::optional(std::move(found));
 }
 
@@ -47,7 +51,7 @@ Slots Section::lacking_in(const Progress& progress) const {
 Section Section::narrowed(const Slots& slots, Position position) const {
   Progress fewer = had->only(slots);
   const bool has_all = fewer == *had;
-  if (has_all && position <= from) return *this;
+  if (has_all && position <= from && !has_lost_slots) return *this;
   Section part{.site = site,
                .writer = writer,
                .time = time,
@@ -82,6 +86,7 @@ Section Section::narrowed(const Slots& slots, Position position) const {
 }
 
 void Section::pack(Packer& out, bool with_bytes) const {
+  if (has_lost_slots) return narrowed(*had).pack(out, with_bytes);
   out.text(site);
   last().pack(out);
   out.number(to - from);
@@ -137,6 +142,20 @@ bool Write::concerns(const Slots& slots) const {
   for (std::size_t i = found.first; i < words.size(); i += found.step)
     if (slots.at(store::slot_of(words[i])) != nullptr) return true;
   return false;
+}
+
+std::string Fold::command(Bytes key) const {
+  Packer out;
+  first.pack(out);
+  last.pack(out);
+  return resp::encode_command({"FOLDED", key, out.bytes});
+}
+
+std::optional<Fold> Fold::in(const Write& write) {
+  if (write.name != short_name("folded") || write.words.size() != 3) return std::nullopt;
+  Unpacker packed(write.words[2]);
+  const Fold fold{Dot::unpack(packed), Dot::unpack(packed)};
+  return packed.is_good() ? std::optional(fold) : std::nullopt;
 }
 
 void find_some_keys(const Section& section, SomeKeys& keys) {

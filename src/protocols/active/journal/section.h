@@ -3,7 +3,7 @@
 //
 // Invariants   The bytes of a section are commands in the form of the log, without MULTI and EXEC.
 //              A transaction is never split between sections. Each command concerns one of the
-//              section's slots, or no slot at all.
+//              section's slots, or no slot at all, unless `has_lost_slots` is set.
 // Threads      None. A section holds views of its site and its bytes.
 // Failure      An iteration over the writes ends at bytes that are not a valid command.
 #pragma once
@@ -21,6 +21,7 @@ namespace banyan::active {
 struct Cover {
   Progress writes{};
   bool has_whole_keys = false;  // the section also has values instead of writes
+  bool has_folds = false;       // some of its writes stand for several (see Fold)
 
   std::string command() const;  // the Note::cover
 };
@@ -42,6 +43,9 @@ struct Section {
   unsigned database = 0;  // the database of the first write
   Bytes bytes{};
   std::shared_ptr<const std::string> owner{};  // owns the bytes if narrowed() has made them
+  // The bytes still have writes to slots that the journal has forgotten. narrowed() and pack()
+  // leave those out.
+  bool has_lost_slots = false;
 
   Dot last() const { return {time, writer, to}; }
   Progress needed() const;  // all writes that must be merged before this section
@@ -73,6 +77,13 @@ constexpr std::uint64_t short_name(Bytes name) {
 
 inline constexpr resp::Limits kAnyCommand{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
 
+// See Write::first_dot().
+inline Dot first_dot_of(const Dot& dot, const Dot& origin) {
+  return origin.writer != 0
+             ? origin
+             : Dot{origin.time != 0 ? origin.time : dot.time, dot.writer, dot.position};
+}
+
 struct Write {
   std::vector<Bytes> words;
   std::uint64_t name = 0;  // short_name()
@@ -84,8 +95,7 @@ struct Write {
 
   // Identifies the write of a client, also in a replay.
   Dot first_dot(const Section& in) const {
-    return origin.writer != 0 ? origin
-                              : Dot{origin.time != 0 ? origin.time : in.time, in.writer, position};
+    return first_dot_of({in.time, in.writer, position}, origin);
   }
   bool is_flush() const { return name == short_name("flushdb") || name == short_name("flushall"); }
   bool is_function() const { return name == short_name("function"); }
@@ -99,6 +109,17 @@ struct Write {
   };
   Keys keys() const;
   bool concerns(const Slots& slots) const;
+};
+
+// A replay has combined the writes of one writer to a key, from `first` to `last`. They cannot be
+// separated again, so a site that has only some of them must decide the key as a whole. The replay
+// says so with a write to that key which no site runs.
+struct Fold {
+  Dot first, last;
+
+  bool is_split_by(const Seen& seen) const { return seen.has(first) && !seen.has(last); }
+  std::string command(Bytes key) const;
+  static std::optional<Fold> in(const Write& write);
 };
 
 // The first keys of a section with their databases, which are used for prefetching.

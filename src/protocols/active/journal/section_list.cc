@@ -28,17 +28,25 @@ Bytes SectionList::bytes(Number number) const {
 
 Section SectionList::at(Number number) const {
   const Header& found = header(number);
-  const View& view = view_of(found);
+  View view = view_of(found);
+  const auto loss = losses_.upper_bound(number);
+  if (loss != losses_.end()) {
+    const Loss& lost = loss->second;
+    if (lost.before != view.had)
+      lost.after = std::make_shared<Progress>(view.had->without(lost.slots));
+    lost.before = std::exchange(view.had, lost.after);
+  }
   return {.site = view.site,
           .writer = found.writer,
           .time = found.time,
           .from = found.from,
           .to = found.to,
-          .had = view.had,
+          .had = std::move(view.had),
           .previous = found.previous,
           .floor = found.floor,
           .database = found.database,
-          .bytes = bytes(number)};
+          .bytes = bytes(number),
+          .has_lost_slots = loss != losses_.end()};
 }
 
 std::size_t SectionList::section_bytes_on_disk() const {
@@ -126,6 +134,18 @@ void SectionList::pop_front() {
   if (empty() || header(first()).view_number != view) views_.erase(view);
   if (runs_.front().end == first()) runs_.pop_front();
   if (empty()) may_share_view_ = false;
+  losses_.erase(first());
+}
+
+void SectionList::forget(const Slots& slots) {
+  ++forgets_;
+  if (empty() || slots.empty()) return;
+  losses_.try_emplace(end());
+  const Slots plain = slots.slots();
+  for (auto& [before, loss] : losses_) {
+    loss.slots.add(plain);
+    loss.before = nullptr;
+  }
 }
 
 void SectionList::pass(Number number) const {

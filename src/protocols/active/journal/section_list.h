@@ -6,6 +6,7 @@
 // Threads      None.
 #pragma once
 
+#include <map>
 #include <unordered_map>
 
 #include "protocols/active/journal/section.h"
@@ -28,7 +29,7 @@ class SectionList {
     std::uint64_t view_number;
     std::uint32_t view_size;
     std::uint16_t database;
-    bool has_all_slots;  // `had` is a single span of all slots
+    bool has_all_slots;  // `had` was a single span of all slots when the section was stored
     bool is_latest;      // no earlier section of the list has a later write
 
     Bytes bytes() const { return {commands, size}; }
@@ -43,6 +44,12 @@ class SectionList {
   bool is_on_disk(Number number) const { return headers_.bound_on_disk(number) != nullptr; }
   Bytes bytes(Number number) const;
   Section at(Number number) const;
+  bool has_all_slots(Number number) const {
+    return header(number).has_all_slots && !has_lost_slots(number);
+  }
+  bool has_lost_slots(Number number) const {
+    return !losses_.empty() && number < losses_.rbegin()->first;
+  }
 
   // The sum of Section::memory_bytes(), for all sections or for those on disk.
   std::size_t section_bytes() const { return bytes_; }
@@ -57,6 +64,9 @@ class SectionList {
   void cut_back(std::size_t size, Position to, Appender& appender);
   void pop_back(Appender& appender);
   void pop_front();
+  // Removes these slots from all present sections. Their bytes stay (Section::has_lost_slots).
+  void forget(const Slots& slots);
+  std::uint64_t forgets() const { return forgets_; }  // counts the calls of forget()
   // A sequential reader calls this after each section. The following volumes are then read ahead,
   // and those that it has finished do not stay in the memory of the process.
   void pass(Number number) const;
@@ -71,6 +81,11 @@ class SectionList {
     Bytes site{};
     std::shared_ptr<const Progress> had{};
   };
+  struct Loss {
+    Slots slots{};
+    // What the last section that was read had before the loss, and after it.
+    mutable std::shared_ptr<const Progress> before{}, after{};
+  };
 
   const Run& run_of(Number number) const;
   const View& view_of(const Header& header) const;
@@ -79,9 +94,10 @@ class SectionList {
 
   ShelvedQueue<Header, 64> headers_;
   std::deque<Run> runs_;
+  std::map<Number, Loss> losses_;  // by the end of the sections that have lost the same slots
   std::size_t bytes_ = 0;
   Dot latest_;
-  std::uint64_t views_made_ = 0;
+  std::uint64_t views_made_ = 0, forgets_ = 0;
   bool may_share_view_ = false;  // the next section may share the view of the last one
   // A cache of unpacked views, by number.
   mutable std::unordered_map<std::uint64_t, View> views_;

@@ -1,0 +1,120 @@
+#include "protocols/active/lacked_writes.h"
+
+#include "resp/by_server.h"
+
+namespace banyan::active {
+
+bool LackedWrites::read(const Journal& journal, const KeyName& name, bool has_rivals,
+                        std::size_t& work) {
+  constexpr std::size_t kFoundPerWork = 16, kBytesPerWork = 256;
+  const auto& [database, text] = name;
+  if (work == 0) return false;
+  auto found = keys_.lower_bound(name);
+  if (found == keys_.end() || found->first != name) {
+    if (!journal.has_writes(database, text)) return --work, true;
+    found = keys_.emplace_hint(found, name, Key{FoldedWrites(has_rivals)});
+  }
+  Key& key = found->second;
+  if (!key.search && key.unread.empty())
+    key.search = {journal.last_of(database, text), key.last, UINT64_MAX, journal.first(), database};
+  if (key.search) {
+    const std::size_t before = key.unread.size();
+    const bool has_ended = journal.follow(
+        *key.search, std::min(work, SIZE_MAX / kFoundPerWork) * kFoundPerWork, key.unread);
+    work -= std::min(work, (key.unread.size() - before) / kFoundPerWork + 1);
+    if (!has_ended) return false;
+    key.search.reset();
+  }
+  for (; !key.unread.empty(); key.unread.pop_back()) {
+    if (work == 0) return false;
+    key.last = key.unread.back();
+    --work;
+    ++count_;
+    if (!journal.is_kept(key.last)) continue;
+    const Source& from = source(journal, journal.number_of(key.last));
+    Writes writes = journal.writes_from(key.last, database);
+    const Write& write = *writes.next();
+    work -= std::min(work, write.raw.size() / kBytesPerWork);
+    if (add(name, key, from, write)) continue;
+    key = {.writes = FoldedWrites(has_rivals), .may_fold = false};
+    return read(journal, name, has_rivals, work);
+  }
+  key.unread = std::vector<Journal::Ref>();
+  return true;
+}
+
+const LackedWrites::Source& LackedWrites::source(const Journal& journal, Journal::Number number) {
+  if (source_ && source_->number == number) return *source_;
+  Section section = journal.at(number);
+  const Cover cover = section.cover().value_or(Cover());
+  const auto site = sites_.find(section.site);
+  section.site = site != sites_.end() ? *site : *sites_.emplace(section.site).first;
+  section.bytes = {};
+  source_ = {number, std::move(section), cover.has_whole_keys,
+             cover.writes.empty() ? Slots() : cover.writes.without(known_.lacking(cover.writes))};
+  return *source_;
+}
+
+// Returns false if the writes to the key must be read again, without folding.
+bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const Write& write) {
+  constexpr std::size_t kUnfoldedMax = 2048;
+  const Section& section = from.section;
+  const Slot slot = store::slot_of(name.second);
+  const Dot dot{section.time, section.writer, write.position};
+  const Seen* const seen = section.had->at(slot) != nullptr ? known_.at(slot) : nullptr;
+  if (seen == nullptr || seen->has(dot) || std::exchange(key.last_dot, dot) == dot) return true;
+  std::vector<std::size_t> words(write.is_flush() ? 1 : 0);
+  const Write::Keys keys = write.keys();
+  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
+    if (write.words[i] == name.second) words.push_back(i);
+  if (words.empty()) return true;
+  if (std::exchange(key.origin_section, from.number) != from.number || write.origin.time != 0)
+    key.origin = write.origin;
+  const Dot origin = first_dot_of(dot, key.origin);
+  const bool is_replayed = only_site_.empty() || section.site == only_site_;
+  if (const std::optional<Fold> fold = Fold::in(write)) {
+    if (is_replayed && !seen->has(fold->last)) key.writes.add(*fold);
+    key.is_whole = key.is_whole || (is_replayed && fold->is_split_by(*seen));
+    return true;
+  }
+  if (seen->has(origin) || (write.note && write.note->kind == Note::repair)) return true;
+  const bool is_whole = from.has_whole_keys && key.origin.writer == 0;
+  return std::ranges::all_of(words, [&](std::size_t word) {
+    const ReplayedKey::Step step{dot, origin, write.raw, word, section.site, true};
+    const Edit edit = word == 0 ? Edit{.action = Edit::Action::remove_key} : read_edit(write, word);
+    trace(key, step, edit);
+    if (!is_replayed || (is_whole && from.obsolete.at(slot) != nullptr)) return true;
+    if (write.words[0] == resp::kDeletionOfEmptied) return key.writes.on_emptied(dot), true;
+    key.is_whole = key.is_whole || is_whole;
+    return key.writes.add(step, write, edit, ++replayed_ > kUnfoldedMax && key.may_fold);
+  });
+}
+
+// The same rules as in Traces, for the key as a whole.
+void LackedWrites::trace(Key& key, const ReplayedKey::Step& step, const Edit& edit) {
+  if (edit.action == Edit::Action::none || edit.action == Edit::Action::repair) return;
+  Time time = step.origin.time;
+  std::erase_if(key.traces, [&](const Key::Trace& each) {
+    if (each.site != step.site || (step.word != 0 && each.writer != step.origin.writer))
+      return false;
+    return time = std::max(time, each.time), true;
+  });
+  if (step.word != 0 && !(edit.is_expiry && edit.action == Edit::Action::remove_key))
+    key.traces.push_back({step.site, step.origin.writer, time});
+}
+
+Time LackedWrites::last_time(const KeyName& name) const {
+  Time time = 0;
+  if (const auto found = keys_.find(name); found != keys_.end())
+    for (const Key::Trace& each : found->second.traces) time = std::max(time, each.time);
+  return time;
+}
+
+void LackedWrites::pass_to(const KeyName& name, ReplayedKey& key) {
+  const auto found = keys_.find(name);
+  if (found == keys_.end()) return;
+  found->second.writes.pass_to(name.second, key);
+  key.is_whole = key.is_whole || found->second.is_whole;
+}
+
+}  // namespace banyan::active
