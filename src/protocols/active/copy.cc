@@ -160,7 +160,7 @@ std::pair<Slots, std::size_t> first_slots(const Slots& slots, std::size_t bytes,
 // A replay has at most as many writes as the journal has for its slots. Once they are folded, it
 // also has about as many as the slots have cells, so the better of these two estimates counts.
 Slots next_piece(const Site& site, const Slots& slots, std::size_t journal_bytes, Data& data) {
-  constexpr std::size_t kJournalBytes = 256 * 1024, kKeyBytes = 128 * 1024;
+  constexpr std::size_t kJournalBytes = 256 * 1024, kKeyBytes = 64 * 1024;
   if (journal_bytes <= kJournalBytes) return slots;
   std::size_t own = 0;
   for (const Slots::Span& span : site.own_slots().spans()) own += span.last - span.first + 1;

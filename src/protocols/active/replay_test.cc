@@ -155,6 +155,18 @@ TEST(LongReplay, a_piece_is_small_only_if_it_has_many_writes_and_many_keys) {
   EXPECT_LT(slots_in_piece(200 << 20), kSlots / 20);
 }
 
+TEST(LongReplay, the_sections_that_a_copy_has_replaced_are_trimmed_in_steps) {
+  TestSites sites(2, true);
+  trim_a_write_of_the_first(sites);
+  call_all(sites[1], "INCR k", 3000);
+  sites[1].copy(sites[0]);
+  const Journal& journal = sites[1].site().journal();
+  ASSERT_TRUE(sites[1].peers().trim({SIZE_MAX}, sites[1]));
+  EXPECT_GT(journal.end() - journal.first(), 1500U);
+  sites[1].maintain();
+  EXPECT_EQ(journal.end() - journal.first(), 1U) << "only the replay waits for the other site";
+}
+
 // The third site has `shared` of the 3000 increments that the second one has folded.
 std::string after_a_second_replay(int shared) {
   TestSites sites(3, true);

@@ -194,7 +194,11 @@ bool Site::read_merged(Unpacker in, Bytes following, bool may_be_busy) {
 void Site::read_trim(Unpacker in) {
   const Progress to = Progress::unpack(in), stable = Progress::unpack(in);
   if (!in.is_good()) return;
-  while (!journal_.empty() && journal_.at(journal_.first()).is_in(to)) trim_front(stable);
+  // Sections that have lost all their slots are in any `to`, so they need a limit of their own.
+  constexpr std::size_t kEmptyAtOnce = 1024;
+  std::size_t left = trimmed_.has(to) ? kEmptyAtOnce : SIZE_MAX;
+  while (left-- > 0 && !journal_.empty() && journal_.at(journal_.first()).is_in(to))
+    trim_front(stable);
   rested_.add(trimmed_.common(stable));
   if (!in.is_at_end())
     confirmed_.add(rested_.common(Progress::unpack(in)));
