@@ -8,7 +8,7 @@
 #include "node/clients/pause.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
-#include "node/replication/replication.h"
+#include "node/replication/guardian.h"
 #include "protocols/quorum/lag_floor.h"
 
 namespace banyan::node {
@@ -60,7 +60,7 @@ void BoundedLag::tick() {
 
 std::optional<std::int64_t> BoundedLag::best_confirmed() const {
   std::optional<std::int64_t> best;
-  if (node_.replication().guardian().is_below_floor()) return best;
+  if (guardian_.is_below_floor()) return best;
   for (const auto& [id, feed] : replicas_.all())
     if (feed->core().could_lead()) best = std::max(best.value_or(0), feed->core().acked());
   return best;
@@ -83,9 +83,7 @@ void BoundedLag::publish() {
   }
   if (has_news) retry_paused_clients(node_);
   // After a restart, Sentinels must keep the former floor until this node has been checked by it.
-  Replication& replication = node_.replication();
-  const bool may_lack =
-      replication.lease().is_in_doubt() || replication.guardian().is_below_floor();
+  const bool may_lack = lease_.is_in_doubt() || guardian_.is_below_floor();
   const std::optional<std::int64_t> offset = may_lack && !floor_ ? std::nullopt : core_.floor();
   const std::scoped_lock lock(mutex_);
   if (!offset) floor_.reset();

@@ -15,9 +15,13 @@
 
 namespace banyan::node {
 
+class Guardian;
+class PrimaryLease;
+
 class BoundedLag {
  public:
-  BoundedLag(Node& node, Replicas& replicas) : node_(node), replicas_(replicas) {}
+  BoundedLag(Node& node, Replicas& replicas, const PrimaryLease& lease, const Guardian& guardian)
+      : node_(node), replicas_(replicas), lease_(lease), guardian_(guardian) {}
 
   // Called when the settings or the role have changed. A new primary must call it before its first
   // write.
@@ -48,6 +52,8 @@ class BoundedLag {
 
   Node& node_;
   Replicas& replicas_;
+  const PrimaryLease& lease_;
+  const Guardian& guardian_;
   replication::LagBound core_;
   Duration told_{};  // the setting that Sentinels know
   Instant published_until_ = Instant::max();

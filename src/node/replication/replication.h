@@ -123,7 +123,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   PlannedFailover failover_;
   PrimaryLease lease_;
   Guardian guardian_;
-  BoundedLag bounded_lag_{node_, replicas_};
+  BoundedLag bounded_lag_{node_, replicas_, lease_, guardian_};
   Downstream downstream_{node_,
                          {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_,
                           dropped_, bounded_lag_}};

@@ -14,7 +14,7 @@
 //
 // Invariants   A primary waits for at most kComebackMax after its start, or after a replica has
 //              last said that it is loading, unless it is below its lag floor (lag_floor.h). One
-//              that is behind serves no slot; afterwards it waits like one that has had no majority.
+//              that is behind serves no slot; afterwards it waits like one without a majority.
 // Threads      None.
 // Failure      If no replica takes over within ten seconds, the primary writes to its log which
 //              command the operator must send, and repeats that once a minute.
