@@ -87,7 +87,6 @@ std::optional<Popped> read_popped(const Write& write) {
 }  // namespace
 
 bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, bool may_fold) {
-  using Action = Edit::Action;
   if (step.dot < removed_) return true;
   if (edit.removes_key()) return remove_key(step);
   // The puts of several writers must keep their order.
@@ -95,14 +94,15 @@ bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, b
     joins_puts_ = false;
   // The first write decides whether the key had expired, so it keeps its time.
   const bool is_first = kept_.empty();
-  if (may_fold && !is_first && edit.action != Action::none && edit.action != Action::repair) {
-    if (edit.action == Action::deadline) return set_deadline(step, *edit.deadline), true;
+  if (may_fold && !is_first && edit.action != Edit::Action::none &&
+      edit.action != Edit::Action::repair) {
+    if (edit.action == Edit::Action::deadline) return set_deadline(step, *edit.deadline), true;
     if (edit.type == Type::list) return change_list(step, write), true;
     if (edit.type == Type::stream) return change_stream(step, edit), true;
     if (edit.type >= Type::opaque) return change_string(step, write, edit);
     return join_put(step, write, edit) || change_cells(step, edit);
   }
-  has_groups_ = has_groups_ || edit.action == Action::group;
+  has_groups_ = has_groups_ || edit.action == Edit::Action::group;
   keep_closed(step);
   return step.dot >= combined_;
 }
@@ -344,7 +344,7 @@ void FoldedWrites::change_list(const Step& step, const Write& write) {
   if (open().pusher != step.origin.writer) open_.reset();
   open().pusher = step.origin.writer;
   std::optional<List>& list = open_->list;
-  if (!list) list.emplace();
+  if (!list) list = List();
   const bool is_at_head = write.name == short_name("lpush");
   if (!is_at_head && write.name != short_name("rpush")) {
     if (!pop(step, write)) keep_closed(step);
