@@ -69,7 +69,9 @@ class Impact:
             return True
         if self.is_in_command_families:
             return False
-        used = graph.folders_used_by(next(ROOT.glob(f"sim/worlds/**/{world}_world.cc")))
+        sources = [path for path in ROOT.glob("sim/worlds/**/*_world.cc")
+                   if path.stem == f"{world}_world" or f"run_{world}_world(" in path.read_text()]
+        used = graph.folders_used_by(min(sources, key=lambda path: path.stem != f"{world}_world"))
         return any(path.parent in used for path in self.sources if not path.stem.endswith("_test"))
 
     def has_changed_folder_of(self, program: str) -> bool:
