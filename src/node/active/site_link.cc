@@ -296,7 +296,7 @@ void SiteLink::ask_for_copy() {
 void SiteLink::on_copy(resp::Value reply) {
   if (reply.kind == resp::Value::Kind::array) {
     // The first item has the keys, and the others are the libraries of functions.
-    std::vector<resp::Value>& items = copy_.emplace(std::move(reply)).reply.items;
+    std::vector<resp::Value>& items = copy_.emplace(SmallCopy{std::move(reply)}).reply.items;
     if (items.empty()) return;
     copy_bytes_.set(items[0].text.capacity());
     copy_bytes_.measure(context_.node.env().thread_memory(), [&] {
@@ -326,7 +326,7 @@ active::Copy& SiteLink::arrived_copy() {
   if (*receiver_->result()) return receiver_->copy();
   context_.node.logger().warning("The copy of a slot from {} cannot be read: {}", site_,
                                  receiver_->result()->error().describe());
-  return copy_.emplace().copy;
+  return copy_.emplace(SmallCopy{}).copy;
 }
 
 // Returns true if the copy can be taken in a short step.
