@@ -4,13 +4,14 @@
 // The first byte says what the rest is: a section; standings, a report, a compressed message or a
 // copy; a saved state or traces; a log; or lines of commands, for which a section is made that is
 // concurrent with some writes of this site. Two values have such a section replayed after a copy,
-// one of them behind enough writes for it to be folded.
+// one of them behind enough writes for it to be folded. Another has the commands as RESP, because a
+// revival holds further commands in one of its words.
 #include <cstdint>
 #include <ranges>
 
 #include "protocols/active/compression.h"
+#include "protocols/active/copies/streamed_copy.h"
 #include "protocols/active/site_for_test.h"
-#include "protocols/active/streamed_copy.h"
 
 using namespace banyan;
 using namespace banyan::active;
@@ -63,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)site.call(words);
   Unpacker in(input);
   Block out(site);
-  switch (data[0] % 5) {
+  switch (data[0] == 'v' ? 5 : data[0] % 5) {
     case 0:
       if (const Section section = Section::unpack(in); in.is_good())
         (void)site.site().take(section, Slots::all(), out);
@@ -83,6 +84,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 3:
       site.log(0, input, 0);
       break;
+    case 5: {
+      Section section = section_of_lines("", Slots::all());
+      section.bytes = input;
+      section.to = input.size();
+      (void)site.site().take(section, Slots::all(), out);
+      break;
+    }
     default:
       (void)site.site().take(section_of_lines(input, Slots::all()), Slots::all(), out);
   }

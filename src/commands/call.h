@@ -72,6 +72,9 @@ class Call {
 class SiteRules {
  public:
   virtual Result<> run(Call& call, std::size_t id) const = 0;
+  // Called before the deletion of an expired key, or of one of its fields, is logged.
+  virtual void before_expiry(Context& context, unsigned database, const store::Entry& entry,
+                             std::optional<Bytes> field) const = 0;
 
  protected:
   ~SiteRules() = default;

@@ -2,30 +2,12 @@
 
 #include "commands/lfu.h"
 #include "data/values/hash_value.h"
-#include "resp/by_server.h"
 
 namespace banyan::commands {
 
 using store::Entry;
 using store::StringValue;
 using store::Table;
-
-// Removes or hides an expired key. True when the key is not to be seen.
-bool Database::drop_expired(Table& table, const Key& key, const Table::Slot& slot) {
-  if (!context_.removes_expired()) return context_.expiry == ExpiryMode::hide;
-  dispose(table.remove(slot));
-  ++context_.counters.expired;
-  const std::string deletion = resp::by_server(context_.expiry_deletion);
-  if (home_ == number_) [[likely]] {
-    context_.effects.before({deletion, key.text});
-  } else {
-    context_.effects.before({"SELECT", std::to_string(number_)});
-    context_.effects.before({deletion, key.text});
-    context_.effects.before({"SELECT", std::to_string(home_)});
-  }
-  notify(key, EventKind::expired, "expired");
-  return true;
-}
 
 void Database::note_modified(const Key& key) {
   const Table::Slot slot = context_.keyspace.table(number_, key).find(key.text, key.hash);

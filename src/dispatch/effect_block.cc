@@ -4,6 +4,7 @@
 #include "base/spare_room.h"
 #include "base/take_until.h"
 #include "resp/client_write.h"
+#include "resp/expiry_note.h"
 #include "resp/request_writer.h"
 
 namespace banyan::dispatch {
@@ -12,12 +13,16 @@ namespace {
 constexpr std::size_t kBodyBytesKept = 1024 * 1024;
 }  // namespace
 
-// An active site logs writes that change nothing here, with a PING before them.
+// An active site logs writes that change nothing here, with a PING before them. It also logs one
+// before an expiry, which is not a write.
 bool begins_with_write(Bytes commands) {
   (void)take_until(commands, '\n');
   (void)take_until(commands, '\n');
   const Bytes name = take_until(commands, '\r');
-  return name == "PING" || resp::is_client_write(name);
+  if (name != "PING") return resp::is_client_write(name);
+  (void)take_until(commands, '\n');
+  (void)take_until(commands, '\n');
+  return !commands.starts_with(resp::kExpiryNotePrefix);
 }
 
 void EffectBlock::add(unsigned database, const commands::Effects& effects,

@@ -1,4 +1,5 @@
-"""An active site hides expired data, and deletes them when no renewal can arrive any more."""
+"""An active site hides expired data, and deletes them when no renewal can arrive any more, or when
+another site is away."""
 from lib.nodes import Nodes
 from lib.sites import Sites
 from lib.wait import wait_until
@@ -11,6 +12,7 @@ def test_a_late_renewal_finds_keys_and_fields_also_after_a_restart(nodes: Nodes)
     sites.wait_equal()
     sites.cut()
     ams.client().pipeline([("EXPIRE", "renewed", 900), ("HEXPIRE", "h", 900, "FIELDS", 1, "f")])
+    fra.call("DEBUG", "SET-ACTIVE-EXPIRE", 0)
     fra.client().pipeline([("PEXPIRE", "renewed", 50), ("PEXPIRE", "over", 50),
                            ("HPEXPIRE", "h", 50, "FIELDS", 1, "f")])
     wait_until(lambda: fra.call("HGET", "h", "f") is None, "the data are hidden")
@@ -25,7 +27,7 @@ def test_a_late_renewal_finds_keys_and_fields_also_after_a_restart(nodes: Nodes)
     assert (fra.call("GET", "renewed"), fra.call("HGET", "h", "f")) == (b"1", b"1")
 
 
-def test_a_write_to_a_hidden_key_deletes_only_what_its_site_has_seen(nodes: Nodes):
+def test_a_write_to_a_hidden_key_keeps_what_another_site_has_renewed(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes
     ams.call("SADD", "cart", "old")
@@ -37,7 +39,7 @@ def test_a_write_to_a_hidden_key_deletes_only_what_its_site_has_seen(nodes: Node
     ams.call("SADD", "cart", "of ams")
     sites.mend()
     sites.wait_equal()
-    assert sorted(fra.call("SMEMBERS", "cart")) == [b"of ams", b"of fra"]
+    assert sorted(fra.call("SMEMBERS", "cart")) == [b"of ams", b"of fra", b"old"]
 
 
 def test_hidden_data_make_room_under_every_policy(nodes: Nodes):
@@ -45,6 +47,7 @@ def test_hidden_data_make_room_under_every_policy(nodes: Nodes):
     sites.cut()
     for node, policy in zip(sites.nodes, ("noeviction", "allkeys-random")):
         client = node.client()
+        client.call("DEBUG", "SET-ACTIVE-EXPIRE", 0)
         client.pipeline([("SET", f"old:{key}", "x" * 10_000, "PX", 20) for key in range(1500)])
         wait_until(lambda: node.call("KEYS", "*") == [], "the keys are hidden")
         assert node.call("DBSIZE") == 1500

@@ -23,6 +23,13 @@ static void erase_if_all_expired(Database& db, const Key& key) {
     db.context().effects.before({resp::kDeletionOfEmptied, key.text});
 }
 
+// The field must still be in the hash.
+static void log_expiry(const Database& db, const Entry& entry, Bytes field) {
+  Context& context = db.context();
+  if (context.site != nullptr) context.site->before_expiry(context, db.number(), entry, field);
+  context.effects.before({resp::by_server("HDEL"), entry.key(), field});
+}
+
 std::optional<HashField> live_field(Call& call, const Entry* entry, Bytes field, HashRoom& room) {
   if (entry == nullptr) return std::nullopt;
   auto found = HashView(entry->body()).find(field, room);
@@ -46,10 +53,15 @@ bool drop_over_fields(Call& call, const Entry& entry, std::span<const Bytes> wor
   if (over.empty()) return false;
   const Key& key = call.key();
   {
-    HashEdit hash(call.db, key, call.db.writable(call.db.place(key)));
-    std::erase_if(over, [&](Bytes field) { return !hash->erase(field); });  // named twice
+    Entry* const changed = call.db.writable(call.db.place(key));
+    HashEdit hash(call.db, key, changed);
+    std::erase_if(over, [&](Bytes field) {
+      HashRoom room;
+      if (!HashView(changed->body()).find(field, room)) return true;  // it was named twice
+      log_expiry(call.db, *changed, field);
+      return !hash->erase(field);
+    });
   }
-  for (const Bytes field : over) context.effects.before({resp::by_server("HDEL"), key.text, field});
   context.counters.expired_fields += over.size();
   call.db.notify(key, EventKind::hash, "hexpired");
   call.db.notify_fields(key, "hexpired", over);
@@ -63,8 +75,9 @@ std::size_t expire_fields(Database& db, const Key& key, std::size_t count) {
   if (!place || place.entry()->type() != values::Type::hash) return 0;
   std::size_t expired = 0;
   std::vector<std::string> told;
-  HashEdit(db, key, db.writable(place))->expire(context.now, count, [&](Bytes field) {
-    context.effects.before({resp::by_server("HDEL"), key.text, field});
+  Entry* const entry = db.writable(place);
+  HashEdit(db, key, entry)->expire(context.now, count, [&](Bytes field) {
+    log_expiry(db, *entry, field);
     ++expired;
     if (context.tells_fields) told.emplace_back(field);
   });

@@ -32,7 +32,7 @@ Result<> ActiveSite::give_up(Bytes site) {
   std::set<std::string> given_up = data().site().given_up();
   given_up.emplace(site);
   data().alone([&] {
-    active::Site::write_given_up(given_up, data());
+    active::write_given_up(given_up, data());
     data().site().write_lost({}, data());
   });
   return {};

@@ -11,7 +11,7 @@
 
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
-#include "protocols/active/copy.h"
+#include "protocols/active/copies/copy.h"
 
 namespace banyan::node {
 
@@ -88,7 +88,7 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
 void ActiveSite::readmit(const std::string& site) {
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(site) > 0 && context_->may_write())
-    data().alone([&] { active::Site::write_given_up(given_up, data()); });
+    data().alone([&] { active::write_given_up(given_up, data()); });
 }
 
 active::Plan ActiveSite::plan_for(const std::string& site, const active::Standing& asking) {

@@ -64,6 +64,7 @@ void ActiveSite::set_leading(bool leads) {
     node_.main_worker().alone([&] { node_.log_history().activate(); });
     data().read();
     apply_homes();
+    horizon_.emplace(*context_);
   }
   if (!leads) {
     data().begin_writer();
@@ -282,7 +283,9 @@ bool ActiveSite::on_turn() {
   if (is_reading_ || data().unread_bytes() > kUnreadBytesMax) read_log();
   data().on_turn();
   if (applied_moves_ != data().site().home_moves()) apply_homes();
-  bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
+  // Expiries that do not wait for all sites need the index at once.
+  const active::Time unindexed_max = leads_ && horizon_->may_lack_keys() ? 0 : kUnindexedTimeMax;
+  bool more = data().site().journal().unindexed_time() > unindexed_max && data().index_some();
   more = senders_->on_turn() || is_reading_ || more;
   if (!leads_) return data().trim_alone_if_full() || more;
   more = uses_->on_turn() || more;
@@ -334,22 +337,19 @@ void ActiveSite::tick() {
   if (!others.empty() && context_->may_write() && !data().has_keys(others)) forget_slots(others);
 }
 
-// A site cannot renew data that have expired by its own clock, provided that it has the write which
-// set their deadline. That write is not later than the deadline.
 void ActiveSite::follow_clocks() {
   constexpr UnixMs kTurnMs = 50;  // a worker reads the clock only at the beginning of its turn
   const UnixMs now = data().now();
   data().peers().limit_clocks(now);
-  UnixMs horizon = store::kNever;
-  for (SitePeer& peer : peers_) {
-    if (data().site().given_up().contains(peer.name())) continue;
-    horizon = std::min({horizon, peer.clock(), now - peer.lag_ms()});
-  }
+  horizon_->advance(peers_, catch_up_->is_waiting());
   // A new primary vouches for nothing until it has met all sites, because its predecessor may have
   // sent a write to only one of them. Until then, its clock merely shows that it is alive.
-  has_met_all_ = has_met_all_ || horizon != 0;
-  node_.active_expiry().horizon = horizon;
-  node_.main_worker().alone([&] { context_->clock = has_met_all_ ? now - kTurnMs : 1; });
+  has_met_all_ = has_met_all_ || horizon_->certain() != 0;
+  node_.active_expiry().horizon = horizon_->of_deletions();
+  node_.main_worker().alone([&] {
+    context_->clock = has_met_all_ ? now - kTurnMs : 1;
+    horizon_->apply();
+  });
 }
 
 // Advances the progress that this site reports as kept, which means safe from a failover. Other

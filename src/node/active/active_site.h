@@ -7,6 +7,7 @@
 #pragma once
 
 #include "node/active/catch_up.h"
+#include "node/active/expiry_horizon.h"
 #include "node/active/key_uses.h"
 #include "node/active/site_check.h"
 #include "node/active/slot_senders.h"
@@ -112,6 +113,7 @@ class ActiveSite {
   std::optional<SlotSenders> senders_;
   std::optional<KeyUses> uses_;
   std::optional<CatchUp> catch_up_;
+  std::optional<ExpiryHorizon> horizon_;  // of a primary
   struct Copier {
     active::Progress has;
     Instant until;

@@ -1,5 +1,5 @@
-// SetAside: writes the values that a site gives up (protocols/active/replay.h) to a file of dropped
-// writes.
+// SetAside: writes the values that a site gives up (protocols/active/copies/replay.h) to a file of
+// dropped writes.
 //
 // Threads   The main worker's thread, inside the gate. save() blocks on the disk, because the
 //           values must be safe before the log replaces them.

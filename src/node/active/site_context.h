@@ -11,7 +11,7 @@
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "protocols/active/compression.h"
-#include "protocols/active/copy.h"
+#include "protocols/active/copies/copy.h"
 
 namespace banyan::node {
 

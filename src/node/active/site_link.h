@@ -1,5 +1,5 @@
 // SiteLink: receives the writes to some slots from one primary of another site (site_feeds.h), and
-// merges them. Slots that cannot follow are copied (protocols/active/copy.h), over a second
+// merges them. Slots that cannot follow are copied (protocols/active/copies/copy.h), over a second
 // connection and a few megabytes at a time, while the other slots keep following.
 //
 // Threads   The main worker's thread, inside the gate.

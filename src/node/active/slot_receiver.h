@@ -6,7 +6,7 @@
 #pragma once
 
 #include "node/node.h"
-#include "protocols/active/streamed_copy.h"
+#include "protocols/active/copies/streamed_copy.h"
 
 namespace banyan::node {
 

@@ -1,5 +1,5 @@
 // SlotSenders: sends copies of large slots to other sites, in parts and without blocking clients
-// (protocols/active/streamed_copy.h).
+// (protocols/active/copies/streamed_copy.h).
 //
 // How it works A snapshot of the slot is written as fast as the other site requests parts. A reply
 //              is sent when its part is full or is the last one, or after a second. It begins with

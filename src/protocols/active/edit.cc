@@ -4,7 +4,9 @@
 
 #include "base/hash.h"
 #include "base/number.h"
+#include "base/take_until.h"
 #include "data/store/entry.h"
+#include "protocols/active/lifetime_marks.h"
 #include "resp/by_server.h"
 
 namespace banyan::active {
@@ -182,6 +184,27 @@ void read_particulars(const Write& write, Edit& edit) {
   }
 }
 
+void read_lifetime(const Write& write, Edit& edit) {
+  const Beginning marked = edit.is_addition ? beginning_in(write.words[0]) : Beginning::none;
+  edit.begins_key = edit.replaces || edit.whole != 0 || marked == Beginning::key;
+  edit.begins_cells = edit.action == Action::put || marked != Beginning::none;
+  edit.is_emptied = write.words[0] == resp::kDeletionOfEmptied;
+  if (!write.note) return;
+  if (edit.is_expiry && write.note->kind == Note::below) {
+    edit.expired_value = write.note->content;
+    edit.expired_at = parse_int(take_until(edit.expired_value, '='));
+  }
+  if (edit.action != Action::deadline && edit.change != Change::field_deadline) return;
+  const std::optional<Revival> revival = Revival::of(write);
+  if (!revival || edit.cells.empty()) return;
+  Writes writes(revival->commands, 0, 0);
+  const Write& first = *writes.next();
+  const Type type = read_edit(first, first.keys().first).type;
+  if (edit.action != Action::deadline && type != Type::hash) return;
+  edit.is_revival = edit.is_addition = true;
+  edit.type = type;
+}
+
 }  // namespace
 
 Type type_of(const store::Entry& entry) {
@@ -224,12 +247,15 @@ Edit read_edit(const Write& write, std::size_t word) {
     edit.replaces = edit.is_addition = false;
     edit.deadline.reset();
   }
+  read_lifetime(write, edit);
   return edit;
 }
 
 bool is_list_write(const Write& write) {
   const Reading* const reading = reading_of(write);
-  return reading != nullptr && reading->type == Type::list;
+  if (reading == nullptr) return false;
+  const bool may_revive = reading->action == Action::deadline && write.note;
+  return (may_revive ? read_edit(write, 1).type : reading->type) == Type::list;
 }
 
 bool is_obeyed(const Write& write) {

@@ -54,9 +54,19 @@ struct Edit {
   long double amount = 0;
   std::size_t whole = 0;     // the number of bytes given by Note::whole
   bool is_expiry = false;    // the server removed the key or field, not a client
+  bool is_emptied = false;   // the key was removed because its last element was
   bool is_addition = false;  // the write creates the key if it is missing
+  // These are explained in expiry.h.
+  bool begins_key = false, begins_cells = false;
+  bool is_revival = false;             // `action` then describes only its command
+  std::optional<UnixMs> expired_at{};  // not set if the removal is final
+  Bytes expired_value{};
 
   bool removes_key() const { return replaces || action == Action::remove_key; }
+  bool is_by_client() const { return !is_expiry && !is_emptied; }
+  UnixMs field_deadline() const {
+    return amount >= 0 && amount < INT64_MAX ? static_cast<UnixMs>(amount) : kNoExpiry;
+  }
 };
 
 // `word` is the index of one of the keys that Write::keys() describes.

@@ -171,6 +171,13 @@ bool Histories::after_trim(const Progress& trimmed) {
   for (const KeyName& name : due) {
     ListHistory& list = lists_.at(name);
     const Seen* const seen = trimmed.at(store::slot_of(name.second));
+    // This site's own revival must be taken before the expiry that it answers is put to rest. A
+    // history that ends here cannot go on, because the writes that follow it may be trimmed too.
+    if (list.has_lapses() && !journal_.empty() && seen != nullptr && !seen->has(list.taken())) {
+      (void)journal_.index(journal_.end());
+      (void)read(name, {.from = journal_.first(), .list = true});
+      drop(name);
+    }
     const std::size_t bytes = list.memory_bytes(), parts = garbage_.all.size();
     bytes_ -= bytes;
     const bool has_ended = seen != nullptr && !list.rest(*seen, garbage_.all);

@@ -21,7 +21,7 @@ Author author_of(const Section& section, const Write& write, Bytes key);
 
 class Histories {
  public:
-  Histories(std::string site, const Journal& journal) : site_(std::move(site)), journal_(journal) {}
+  Histories(std::string site, Journal& journal) : site_(std::move(site)), journal_(journal) {}
 
   struct Need {
     Journal::Number from = 0;          // the history must cover the sections from this one on
@@ -43,6 +43,7 @@ class Histories {
   // Called after the history was applied to the keyspace. The history is dropped if it is short, or
   // much longer than recent writes have needed.
   void release(const KeyName& name);
+  void drop(const KeyName& name);
 
   // Drops the histories that a trim has made obsolete. Returns false if that has discarded the work
   // of an unfinished read().
@@ -87,10 +88,9 @@ class Histories {
   bool find_unread(const KeyName& name, Kept& kept, std::size_t most);
   void take(Kept& kept, const Write& write, const Edit& edit, const Author& by, bool is_shown,
             Findings& found);
-  void drop(const KeyName& name);
 
   const std::string site_;
-  const Journal& journal_;
+  Journal& journal_;
   std::map<KeyName, Kept> kept_;
   Lists lists_;
   // Each history is examined again when the section with this number is trimmed.

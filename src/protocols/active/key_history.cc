@@ -6,21 +6,28 @@ namespace banyan::active {
 void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bool is_shown,
                       Findings& found) {
   is_shown_ = is_shown;
+  is_by_client_ = edit.is_by_client();
   is_new_to_list_ = list_ != nullptr && list_->begin(by, is_shown);
   if (edit.removes_key()) remove_key(edit, by);
+  if (edit.begins_key) begin_key(edit, by);
   const std::vector<Dot> beaten = beaten_by(edit, by);
   const bool is_void = !beaten.empty();
   if (edit.deadline) {
     std::erase_if(deadlines_, [&](const Deadline& each) { return by.has_seen(each.dot); });
-    if (!is_void) deadlines_.push_back({by.dot, *edit.deadline});
+    if (!is_void || edit.is_revival)
+      deadlines_.push_back({by.dot, *edit.deadline, outlive(beginnings_, by, *edit.deadline)});
+    renewals_.set_deadline(by, *edit.deadline);
     has_new_deadline_ = has_new_deadline_ || !is_shown;
   }
-  if (edit.action == Edit::Action::remove_key || edit.action == Edit::Action::deadline) return;
+  if (edit.action == Edit::Action::remove_key ||
+      (edit.action == Edit::Action::deadline && !edit.is_revival))
+    return;
   if (edit.is_addition) {
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
     if (list_ != nullptr && edit.type > Type::list)
       typed_[{edit.type, {by.dot.writer, by.dot.position}}] = by.dot;
     if (by.site == site_) own_additions_.add(by.dot);
+    if (edit.type > Type::list && is_new_to_list_) list_->remove_lapsed(by);
     const Seen& pushes = added_[static_cast<std::size_t>(Type::list)];
     if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(pushes) &&
         std::exchange(made_void_[by.dot.writer], pushes) != pushes)
@@ -34,7 +41,10 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type)
     (void)take_type(edit, by, found);
   // The list history must know every element that the authors saw, so it also takes void writes.
-  if (edit.action == Edit::Action::list) {
+  if (edit.is_revival) {
+    take_revival(write, edit, by, applies);
+  } else if (edit.action == Edit::Action::list) {
+    if (write.name == short_name("lset")) replacements_[by.dot] = write.words[3];
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
       report_conflict(Conflict::Kind::pop, {}, by.site, found);
   } else if (applies && edit.type == Type::stream) {
@@ -49,9 +59,11 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
 
 // The figures include the nodes of the containers, and err on the high side.
 std::size_t KeyHistory::memory_bytes() const {
-  return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + stream_cells_ * 400 +
-         (stream_ != nullptr ? 2048 : 0) +
-         (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size()) * 100;
+  return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + lapses_ * 160 +
+         stream_cells_ * 400 + (stream_ != nullptr ? 2048 : 0) +
+         (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
+          replacements_.size()) *
+             100;
 }
 
 // ---- The whole key.
@@ -59,7 +71,12 @@ std::size_t KeyHistory::memory_bytes() const {
 void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   const auto is_seen = [&](const Dot& dot) { return by.has_seen(dot); };
   removals_.add(by.dot);
-  if (!is_shown_ && !std::exchange(knows_all_, true)) is_removed_ = true;
+  renewals_.remove_if(is_seen);
+  end_revivals(edit, by);
+  // A revival of the key that survives has told the history all that the keyspace has.
+  if (!is_shown_ && std::ranges::none_of(revivals_, &Standing::is_of_key) &&
+      !std::exchange(knows_all_, true))
+    is_removed_ = true;
   has_new_deadline_ = has_new_deadline_ || !is_shown_;
   std::erase_if(deadlines_, [&](const Deadline& each) { return is_seen(each.dot); });
   for (auto addition = additions_.begin(); addition != additions_.end();) {
@@ -78,7 +95,8 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
     cells_[name].repaired = {};
     touch(name);
   }
-  if (is_new_to_list_) list_->remove_seen(by);
+  if (is_new_to_list_ && edit.is_by_client()) list_->remove_lapsed(by);
+  if (is_new_to_list_) list_->remove_seen(by, edit.expired_at.has_value());
   if (stream_ != nullptr) stream_->remove_if(is_seen, is_shown_);
   if (edit.whole == 0) return;
   if (list_ == nullptr)
@@ -149,6 +167,8 @@ bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) 
     cells_.clear();
     additions_.clear();
     repaired_.clear();
+    revivals_.clear();
+    revived_.clear();
     touched_.clear();
     stream_.reset();
     is_removed_ = is_removed_ || !is_shown_;
@@ -178,6 +198,7 @@ void KeyHistory::remove_from(Bytes name, const IsRemoved& is_removed) {
     if (is_removed(value.dot)) additions_.erase({{value.dot.writer, value.dot.position}, name});
   std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
   std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
+  cell.renewals.remove_if(is_removed);
   for (auto each = cell.changes.begin(); each != cell.changes.end();) {
     const Changed& change = each->second;
     if (!is_removed(change.dot)) {
@@ -186,6 +207,8 @@ void KeyHistory::remove_from(Bytes name, const IsRemoved& is_removed) {
     }
     cell.count(change, -1);
     additions_.erase({each->first, name});
+    if (!is_by_client_ && change.kind != Change::field_deadline)
+      lapses_ += cell.lapsed.insert(*each).second ? 1 : 0;
     each = cell.changes.erase(each);
   }
 }
@@ -196,12 +219,16 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
   Cell& cell = cells_[given.name];
   if (edit.action == Edit::Action::repair) {
     if (!by.has_seen(cell.resets) || !by.has_seen(removals_) || by.dot < cell.repaired) return;
+    if (std::ranges::any_of(cell.revivals, [&](auto& each) { return !by.has_seen(each.by.dot); }))
+      return;
     cell.repaired = by.dot;
     repaired_.insert(given.name);
     if (!is_shown_) steps_.push_back({write.raw, given.name, by});
     return;
   }
   remove_from(given.name, [&](const Dot& dot) { return by.has_seen(dot); });
+  end_revivals(given.name, edit, by);
+  if (edit.begins_cells && edit.type == Type::hash) begin_field(given.name, by);
   cell.resets.add(by.dot);
   cell.repaired = {};
   touch(given.name);
@@ -219,6 +246,11 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
 void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, const Author& by,
                              Findings& found) {
   Cell& cell = cells_[name];
+  if (edit.change == Change::field_deadline &&
+      outlive(cell.beginnings, by, edit.field_deadline())) {
+    std::erase_if(cell.deadlines, [&](const Changed& each) { return by.has_seen(each.dot); });
+    return touch(name);
+  }
   const bool commutes = edit.change == Change::sum || edit.change == Change::bit ||
                         edit.change == Change::items ||
                         (edit.change == Change::range && ranges_.take(write, by));
@@ -233,6 +265,7 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   if (!cell.changes.insert({order, change}).second) return;
   cell.count(change, 1);
   additions_[{order, name}] = by.dot;
+  if (edit.begins_cells && edit.type == Type::hash) begin_field(name, by);
   if (edit.change == Change::items) items_.take(write);
   if (edit.change == Change::bit) {
     Dot& latest = cell.bits[write.words[2]];
@@ -244,6 +277,7 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   if (is_deadline) {
     std::erase_if(cell.deadlines, [&](const Changed& each) { return by.has_seen(each.dot); });
     cell.deadlines.push_back(change);
+    cell.renewals.set_deadline(by, edit.field_deadline());
   }
   if (!is_shown_)
     steps_.push_back({is_deadline ? cell.longest_deadline() : write.raw, name, std::nullopt});

@@ -16,7 +16,13 @@
 //              concurrent whole values (RENAME, SORT STORE), the latest wins.
 // Deadlines    The deadline of a key or field merges as a separate cell, in which the longest
 //              lifetime wins. Data that survive a removal keep the deadline that the key had in the
-//              site where they were added.
+//              site where they were added. A deadline is void if the key or field was begun anew
+//              (expiry.h) after that time, by a site that had not seen it.
+// Revivals     A revival (expiry.h) gives each cell a value, as a repair does, and the changes that
+//              it had not seen are applied to it. It is void where a client's put or removal is
+//              concurrent with it. The concurrent removals of the servers affect neither it nor
+//              those changes. Of several revivals, the one counts whose site has held the data
+//              longest.
 // Trimming     The journal may have lost writes that are concurrent with the first ones here. Only
 //              the keyspace therefore knows the type of the key, and a removal that the keyspace
 //              has already had may have left some data.
@@ -29,7 +35,9 @@
 
 #include "protocols/active/bit_ranges.h"
 #include "protocols/active/bloom_additions.h"
+#include "protocols/active/expiry.h"
 #include "protocols/active/list_history.h"
+#include "protocols/active/renewals.h"
 #include "protocols/active/stream_history.h"
 
 namespace banyan::active {
@@ -53,9 +61,22 @@ class KeyHistory {
   void set_shown_type(std::optional<Type> type) { shown_type_ = type; }
   // `is_shown` means that the write has already been applied to the keyspace.
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
-  // Call this before take() of a removal by expiry. Returns the commands that this site must write
-  // after that removal.
-  std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
+  // Call this before take() of an expiry. Returns true if its data were renewed in time.
+  bool is_renewed(const Edit& expiry, const Author& by, UnixMs now) const;
+  // An expiry that holds its value, and that no revival has answered.
+  struct Dropped {
+    Author by;
+    UnixMs deadline;
+    Bytes value;
+  };
+  // Returns such an expiry of the key or field, if a renewal that is still running has outlived it.
+  std::optional<Dropped> find_outlived(std::optional<Bytes> field, UnixMs now) const;
+  // Applies a revival that is not in the journal, as if the author of the expiry had written it.
+  // All writes must have been shown, and the history is useless afterwards.
+  void recall(const Dropped& expiry, Bytes revival, Block& out);
+  // Call this before take() of a removal by expiry. If this site must let the rest of the key or
+  // field expire after that removal, it returns the deadline.
+  std::optional<UnixMs> answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
   // Call this before take() of any other write. The result is empty unless that write removes the
   // key. It is then the command that restores the expiry time, which the site writes only if a part
   // of the key remains.
@@ -83,20 +104,31 @@ class KeyHistory {
     long double amount;
     bool is_ours;
   };
+  using Answers = std::map<Dot, Seen>;  // for an expiry, the revivals that answer it
+  struct Revived {
+    Author by;
+    Bytes text;
+    Bytes deadline{};  // the command that gives a field its deadline
+  };
   struct Cell {
     std::vector<Value> values;
     std::map<Order, Changed> changes;
+    std::map<Order, Changed> lapsed;  // the changes that servers have removed
     long double sum = 0, real_sum = 0;
     std::array<std::size_t, kChanges> counts{};  // by kind
     std::map<Change, Seen> changed;
     std::map<Bytes, Dot> bits;
     // The deadlines of a field that no later deadline had seen.
     std::vector<Changed> deadlines;
-    Seen resets;
+    Seen resets, client_resets, beginnings;
+    std::vector<Revived> revivals;  // those that no later one had seen
+    Renewals renewals;              // only for a field
+    Answers answers;
+    std::vector<Dropped> dropped;
     Dot repaired;
     void count(const Changed& change, int times);
     std::size_t count(Change kind) const { return counts[static_cast<std::size_t>(kind)]; }
-    bool is_empty() const { return values.empty() && changes.empty(); }
+    bool is_empty() const { return values.empty() && changes.empty() && revivals.empty(); }
     Bytes longest_deadline() const {
       return std::ranges::max(deadlines, {}, &Changed::amount).command;
     }
@@ -104,6 +136,7 @@ class KeyHistory {
   struct Deadline {
     Dot dot;
     UnixMs at;
+    bool is_outlived = false;  // by a beginning
   };
   struct Whole {
     Dot dot;
@@ -120,6 +153,8 @@ class KeyHistory {
   };
   using IsRemoved = std::function<bool(const Dot&)>;
 
+  // Returns true if one of these beginnings makes a deadline of this author void.
+  static bool outlive(const Seen& beginnings, const Author& by, UnixMs deadline);
   void remove_key(const Edit& edit, const Author& by);
   void remove_if(const IsRemoved& is_removed, const Author& by);
   std::vector<Dot> beaten_by(const Edit& edit, const Author& by) const;
@@ -134,13 +169,22 @@ class KeyHistory {
   void report_conflict(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
                        Findings& found) const;
 
+  // key_revival.cc
+  void take_revival(const Write& write, const Edit& edit, const Author& by, bool applies);
+  void revive_cells(const Write& write, const Edit& edit, const Author& by);
+  void begin_key(const Edit& edit, const Author& by);
+  void begin_field(Bytes name, const Author& by);
+  const Revived& best_revival(const Cell& cell) const;
+  void end_revivals(const Edit& removal, const Author& by);
+  void end_revivals(Bytes name, const Edit& removal, const Author& by);
+
   void show_cells(Block& out, Findings& found);
   void show_cell(Bytes name, Block& out, Findings& found);
   bool replay_sum(Bytes name, Block& out, Findings& found);
   void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
   bool run_change(Bytes command, Bytes name, Block& out, Findings& found) const;
-  std::string answer_to_field_expiry(Bytes name, const Author& by, const store::Entry& entry,
-                                     UnixMs now) const;
+  std::optional<UnixMs> answer_to_field_expiry(Bytes name, const Author& by,
+                                               const store::Entry& entry, UnixMs now) const;
   UnixMs deadline() const;
 
   const unsigned database_;
@@ -162,15 +206,27 @@ class KeyHistory {
   BitRanges ranges_;
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
+  Renewals renewals_;
+  Answers answers_;
+  std::vector<Dropped> dropped_;
+  // The revivals that no removal has ended, and the cells that may have one.
+  struct Standing {
+    Dot first, last;  // of its commands
+    bool is_of_key;
+  };
+  std::vector<Standing> revivals_;
+  std::set<Bytes> revived_;
+  std::map<Dot, Bytes> replacements_;  // the values of LSET
   // These two are used only if there is a list. They hold all additions of higher types, and for
   // each writer of those, the additions to the list that it has made void.
   std::map<std::pair<Type, Order>, Dot> typed_;
   std::map<Writer, Seen> made_void_;
   std::array<Seen, kTypes> added_;
-  Seen removals_, own_additions_;
+  Seen removals_, client_removals_, own_additions_, beginnings_;
+  std::size_t lapses_ = 0;  // the number of revivals, and of the changes that are in `lapsed`
 
   // The state of the current write.
-  bool is_shown_ = true, is_new_to_list_ = false;
+  bool is_shown_ = true, is_new_to_list_ = false, is_by_client_ = true;
   // The changes that have not been applied to the keyspace yet.
   bool is_removed_ = false, has_new_deadline_ = false;
   std::set<Bytes> touched_;

@@ -21,35 +21,38 @@ bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
 }
 
 // Handles a key or field that another site has evicted, or has deleted because it had expired.
-std::string KeyHistory::answer_to_expiry(const Edit& edit, const Author& by, Data& data) const {
+std::optional<UnixMs> KeyHistory::answer_to_expiry(const Edit& edit, const Author& by,
+                                                   Data& data) const {
   const store::Entry* const entry = data.find(database_, key_);
-  if (entry == nullptr || !by.has_seen(removals_)) return "";
+  if (entry == nullptr || !by.has_seen(removals_)) return std::nullopt;
   if (edit.action == Edit::Action::remove)
     return answer_to_field_expiry(edit.cells[0].name, by, *entry, data.now());
   const auto is_unseen = [&](const Deadline& each) { return !by.has_seen(each.dot); };
-  if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now())) return "";
+  if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now()))
+    return std::nullopt;
   // This site has added data to a key whose lifetime has since ended. Those data would survive
   // without a deadline, so they are deleted.
-  if (by.has_seen(own_additions_) || !entry->has_expiry()) return "";
-  return resp::encode_command({resp::by_server("DEL"), key_});
+  if (by.has_seen(own_additions_) || !entry->has_expiry()) return std::nullopt;
+  return entry->expiry();
 }
 
-std::string KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
-                                               const store::Entry& entry, UnixMs now) const {
+std::optional<UnixMs> KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
+                                                         const store::Entry& entry,
+                                                         UnixMs now) const {
   const auto found = cells_.find(name);
-  if (type_of(entry) != Type::hash || found == cells_.end()) return "";
+  if (type_of(entry) != Type::hash || found == cells_.end()) return std::nullopt;
   const Cell& cell = found->second;
   const values::HashView hash(entry.body());
   values::HashRoom room;
   const auto field = hash.find(name, room);
-  if (!field || !by.has_seen(cell.resets)) return "";
+  if (!field || !by.has_seen(cell.resets)) return std::nullopt;
   const auto is_unseen = [&](const Changed& each) { return !by.has_seen(each.dot); };
   const auto is_ours = [&](const Changed& each) { return each.is_ours && is_unseen(each); };
   if (field->expiry == kNoExpiry ||
       (field->expiry > now && std::ranges::any_of(cell.deadlines, is_unseen)) ||
       std::ranges::none_of(cell.changes | std::views::values, is_ours))
-    return "";
-  return resp::encode_command({resp::by_server("HDEL"), key_, name});
+    return std::nullopt;
+  return field->expiry;
 }
 
 // The removal also removes the deadline. The data that this site has added concurrently were
@@ -73,7 +76,7 @@ UnixMs KeyHistory::deadline() const {
   };
   UnixMs longest = kNoExpiry;
   for (const Deadline& each : deadlines_) {
-    if (has_lost(each.dot)) continue;
+    if (each.is_outlived || has_lost(each.dot)) continue;
     if (each.at == kNoExpiry) return kNoExpiry;
     longest = std::max(longest, each.at);
   }
@@ -86,7 +89,8 @@ void KeyHistory::show(Block& out, Findings& found) {
   const UnixMs before = existed ? entry->expiry() : kNoExpiry;
   if (std::exchange(is_removed_, false)) {
     const auto string = type_ == Type::string ? cells_.find({}) : cells_.end();
-    const bool is_replaced = string != cells_.end() && !string->second.values.empty();
+    const bool is_replaced = string != cells_.end() &&
+                             !(string->second.values.empty() && string->second.revivals.empty());
     const bool is_list = existed && type_of(*entry) == Type::list && type_ == Type::list;
     if (existed && !is_replaced && !is_list) out.run(database_, {"DEL", key_});
     if (stream_ != nullptr) stream_->remove_if([](const Dot&) { return false; }, false);
@@ -105,7 +109,8 @@ void KeyHistory::show(Block& out, Findings& found) {
   const bool is_new = !existed && entry != nullptr;
   // A deadline that arrived while the key was missing here has taken effect only in other sites, so
   // it needs a repair.
-  if (!deadlines_.empty() && (is_new || entry == nullptr) && !(type_ == Type::string && is_removal))
+  if (!std::ranges::all_of(deadlines_, &Deadline::is_outlived) && (is_new || entry == nullptr) &&
+      !(type_ == Type::string && is_removal))
     found.repairs_deadline = true;
   out.set_deadline(database_, key_,
                    std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
@@ -130,6 +135,12 @@ void KeyHistory::show_cells(Block& out, Findings& found) {
 
 void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   const Cell& cell = cells_[name];
+  if (!cell.revivals.empty()) {
+    const Revived& best = best_revival(cell);
+    out.run(database_, put_command(*type_, key_, {name, best.text}));
+    if (!best.deadline.empty()) (void)run_change(best.deadline, name, out, found);
+    return replay(name, &best.by, out, found);
+  }
   if (!cell.values.empty())
     out.run(database_,
             put_command(*type_, key_, {name, std::ranges::max(cell.values, {}, &Value::dot).text}));
@@ -165,15 +176,19 @@ bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
 // seen are run.
 void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Findings& found) {
   const Cell& cell = cells_[name];
-  if (cell.changes.empty() || (unseen_by == nullptr && replay_sum(name, out, found))) return;
+  if (unseen_by == nullptr && (cell.changes.empty() || replay_sum(name, out, found))) return;
   std::map<Dot, Bytes> commands;
-  for (auto end = cell.changes.end(); end != cell.changes.begin();) {
-    const Changed& change = (--end)->second;
-    if (unseen_by == nullptr || !unseen_by->has_seen(change.dot))
-      commands[change.dot] = change.command;
-    else  // the author had seen the earlier changes of that writer, too
-      end = cell.changes.lower_bound({change.dot.writer, 0});
-  }
+  const auto add_unseen = [&](const std::map<Order, Changed>& changes) {
+    for (auto end = changes.end(); end != changes.begin();) {
+      const Changed& change = (--end)->second;
+      if (unseen_by == nullptr || !had_seen(*unseen_by, change.dot))
+        commands[change.dot] = change.command;
+      else  // the author had seen the earlier changes of that writer, too
+        end = changes.lower_bound({change.dot.writer, 0});
+    }
+  };
+  add_unseen(cell.changes);
+  if (!cell.revivals.empty()) add_unseen(cell.lapsed);
   for (const auto& [dot, command] : commands) (void)run_change(command, name, out, found);
   const auto is_replayed = [&](const Changed& each) { return commands.contains(each.dot); };
   if (cell.deadlines.size() > 1 && std::ranges::any_of(cell.deadlines, is_replayed))

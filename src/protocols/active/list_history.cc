@@ -9,6 +9,9 @@ namespace banyan::active {
 namespace {
 
 constexpr std::size_t kLengthMax = std::size_t{1} << 40;
+// In the packed removals of a piece, this precedes the two dots of a lapse. It also stands for a
+// missing revival. No site has seen it, so earlier versions take a lapse for a removal.
+constexpr Dot kLapseMark{.time = Time{1} << 60, .writer = 0, .position = 1};
 
 // Parses Note::list, which holds the length and then indexes in ascending order.
 std::vector<std::size_t> places_in(const Write& write) {
@@ -153,10 +156,54 @@ std::size_t ListHistory::remove(std::size_t index, std::size_t count, const Dot&
   return twice;
 }
 
-void ListHistory::remove_seen(const Author& by) {
-  (void)remove(0, pieces_.length(), by.dot);
+void ListHistory::remove_seen(const Author& by, bool is_expiry) {
+  const auto take_away = [&](Piece& piece) {
+    if (!is_expiry) return remove(piece, by.dot);
+    piece.lapses.push_back({by.dot});
+    if (is_shown_) piece.is_shown = false;
+  };
+  pieces_.change(0, pieces_.length(), take_away);
   pieces_.change_open([&](Piece& open) {
-    if (open.is_in(pieces_.viewer())) remove(open, by.dot);
+    if (open.is_in(pieces_.viewer())) take_away(open);
+  });
+}
+
+void ListHistory::remove_lapsed(const Author& by) {
+  pieces_.change_lapsed([&](Piece& piece) {
+    if (piece.is_kept_in(pieces_.viewer()) && piece.has_lapsed_in(pieces_.viewer()))
+      remove(piece, by.dot);
+  });
+}
+
+// Only the pieces that the author holds are revived, because their values must come with them.
+void ListHistory::revive(const Author& by, const Dot& expiry, std::span<const Bytes> elements,
+                         const std::map<Dot, Bytes>& replacements) {
+  const Seen& viewer = pieces_.viewer();
+  pieces_.change_lapsed([&](Piece& piece) {
+    if (!piece.is_kept_in(viewer) || piece.has_lapsed_in(viewer, expiry) ||
+        std::ranges::count(piece.lapses, expiry, &ListPieces::Lapse::expiry) == 0)
+      return;
+    std::erase_if(piece.lapses, [&](const auto& each) {
+      return each.expiry == expiry && each.revival.time == 0;
+    });
+    piece.lapses.push_back({expiry, by.dot});
+    if (is_shown_) piece.is_shown = piece.is_present();
+  });
+  const auto missing = [&] {
+    return elements.size() - std::min(elements.size(), pieces_.length());
+  };
+  pieces_.close(missing(), [&](const Piece& open) { return open.is_in(viewer); });
+  // An overflow of the journal has taken the expiry away, and the pieces with it.
+  if (missing() > 0) add({.added = by.dot, .count = missing(), .pushed = End::head}, 0, {});
+  if (is_shown_) return;
+  std::size_t index = 0;
+  pieces_.change(0, elements.size(), [&](Piece& piece) {
+    const auto own = elements.subspan(std::exchange(index, index + piece.count), piece.count);
+    if (piece.is_shown || !piece.values.empty() || !piece.is_present()) return;
+    piece.values.assign(own.begin(), own.end());
+    if (const auto later = replacements.find(piece.replaced);
+        later != replacements.end() && !viewer.has(piece.replaced))
+      piece.values = {later->second};
   });
 }
 
@@ -189,7 +236,7 @@ void ListHistory::show(unsigned database, Bytes key, Block& out) {
   };
   const auto show_piece = [&](Piece& piece) {
     const std::vector<Bytes> values = std::exchange(piece.values, {});
-    const bool is_present = piece.removed.empty();
+    const bool is_present = piece.is_present();
     std::vector<Bytes>& added = stretches.back().added;
     if (is_present) added.insert(added.end(), values.begin(), values.end());
     if (!std::exchange(piece.is_shown, is_present)) return;
@@ -235,8 +282,11 @@ void ListHistory::pack(Packer& out) const {
     out.number(piece.count);
     out.number(static_cast<std::uint64_t>(piece.pushed));
     out.number(piece.is_open ? 1 : 0);
-    out.number(piece.removed.size());
+    out.number(piece.removed.size() + 3 * piece.lapses.size());
     for (const Dot& dot : piece.removed) dot.pack(out);
+    for (const auto& [expiry, revival] : piece.lapses)
+      for (const Dot& dot : {kLapseMark, expiry, revival.time != 0 ? revival : kLapseMark})
+        dot.pack(out);
   });
 }
 
@@ -251,7 +301,13 @@ void ListHistory::unpack(Unpacker& in) {
     piece.pushed = static_cast<End>(in.number(2));
     piece.is_open = in.number(1) != 0;
     for (std::size_t dots = in.count(); dots > 0; --dots) piece.removed.push_back(Dot::unpack(in));
-    piece.is_shown = piece.removed.empty();
+    while (piece.removed.size() >= 3 && piece.removed.end()[-3] == kLapseMark) {
+      const Dot revival = piece.removed.back();
+      piece.lapses.push_back({piece.removed.end()[-2], revival == kLapseMark ? Dot() : revival});
+      piece.removed.resize(piece.removed.size() - 3);
+    }
+    std::ranges::reverse(piece.lapses);
+    piece.is_shown = piece.is_present();
   }
   pieces_ = ListPieces(std::move(pieces));
 }

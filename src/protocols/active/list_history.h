@@ -28,10 +28,18 @@ class ListHistory {
   // `beaten_by` holds the writes that immediately remove what this write adds. Returns how many of
   // the elements that this write removes were also removed by another site.
   std::size_t take(const Write& write, const Author& by, std::span<const Dot> beaten_by);
-  void remove_seen(const Author& by);
+  // Removes the list as the author saw it. For an expiry, that is a lapse.
+  void remove_seen(const Author& by, bool is_expiry);
+  // Removes for good what the author did not see only because it had expired.
+  void remove_lapsed(const Author& by);
+  // Undoes an expiry. `elements` are the list as the author of the revival saw it, and
+  // `replacements` has the values of the LSETs that it may not have seen.
+  void revive(const Author& by, const Dot& expiry, std::span<const Bytes> elements,
+              const std::map<Dot, Bytes>& replacements);
   void remove_if(const Author& by, const std::function<bool(const Dot& added)>& is_removed);
 
   bool has_new_elements() const { return pieces_.has_new_elements(); }
+  bool has_lapses() const { return pieces_.has_lapses(); }
   const Seen& taken() const { return taken_; }
   std::size_t memory_bytes() const { return pieces_.size() * (sizeof(Piece) + 88); }
   // Updates, creates or deletes the list in the keyspace so that it matches the history.

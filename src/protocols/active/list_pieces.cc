@@ -34,10 +34,19 @@ void split_piece(Pieces& pieces, std::size_t at, std::size_t kept) {
   ListPieces::Piece second{.added = first.added,
                            .count = first.count - kept,
                            .is_shown = first.is_shown,
-                           .removed = first.removed};
+                           .removed = first.removed,
+                           .lapses = first.lapses};
   if (!first.values.empty()) move_items(first.values, kept, second.values);
   first.count = kept;
   insert_piece(pieces, at + 1, std::move(second));
+}
+
+template <class Visit>
+void for_each_of_lapses(const ListPieces::Piece& piece, const Visit& visit) {
+  for (const ListPieces::Lapse& lapse : piece.lapses) {
+    visit(lapse.expiry);
+    if (lapse.revival.time != 0) visit(lapse.revival);
+  }
 }
 
 // A removed piece is replaced by an empty one. Otherwise the elements that were inserted after it
@@ -45,14 +54,22 @@ void split_piece(Pieces& pieces, std::size_t at, std::size_t kept) {
 void put_to_rest(ListPieces::Piece& piece, const Seen& seen) {
   if (seen.has(piece.replaced)) piece.replaced = {};
   if (!seen.has(piece.added)) return;
-  if (!piece.is_in(seen)) piece = {};
+  // An expiry is at rest only after its revivals have arrived, but possibly before they are.
+  const auto is_final = [&](const ListPieces::Lapse& each) {
+    return each.revival.time == 0 && seen.has(each.expiry);
+  };
+  if (!piece.is_kept_in(seen) || std::ranges::any_of(piece.lapses, is_final)) piece = {};
+  for (const ListPieces::Lapse& lapse : std::vector(piece.lapses))
+    if (lapse.revival.time != 0 && seen.has(lapse.revival))
+      std::erase_if(piece.lapses, [&](const auto& each) { return each.expiry == lapse.expiry; });
   piece.added = {};
   piece.pushed = ListPieces::End::none;
 }
 
 void join_pieces_at_rest(Pieces& pieces) {
   const auto is_at_rest = [](const ListPieces::Piece& piece) {
-    return piece.added.time == 0 && piece.removed.empty() && piece.replaced.time == 0;
+    return piece.added.time == 0 && piece.removed.empty() && piece.replaced.time == 0 &&
+           piece.lapses.empty();
   };
   Pieces joined;
   for (ListPieces::Piece& piece : pieces) {
@@ -69,8 +86,22 @@ void join_pieces_at_rest(Pieces& pieces) {
 
 }  // namespace
 
-bool ListPieces::Piece::is_in(const Seen& view) const {
+bool ListPieces::Piece::is_kept_in(const Seen& view) const {
   return view.has(added) && std::ranges::none_of(removed, [&](auto& dot) { return view.has(dot); });
+}
+
+bool ListPieces::Piece::has_lapsed_in(const Seen& view, const Dot& but) const {
+  return std::ranges::any_of(lapses, [&](const Lapse& lapse) {
+    const auto undoes = [&](const Lapse& each) {
+      return each.expiry == lapse.expiry && each.revival.time != 0 && view.has(each.revival);
+    };
+    return lapse.expiry != but && view.has(lapse.expiry) && std::ranges::none_of(lapses, undoes);
+  });
+}
+
+bool ListPieces::Piece::is_present() const {
+  return removed.empty() &&
+         std::ranges::all_of(lapses, [](const Lapse& each) { return each.revival.time != 0; });
 }
 
 // ---- A node's summary of the pieces below it.
@@ -97,7 +128,7 @@ bool ListPieces::Bounds::is_none_in(const Seen& seen) const {
 }
 
 ListPieces::Totals ListPieces::Totals::of(const Piece& piece) {
-  const bool is_present = piece.removed.empty();
+  const bool is_present = piece.is_present();
   return {.pieces = 1,
           .present = is_present ? piece.count : 0,
           .shown = piece.is_shown ? piece.count : 0,
@@ -106,6 +137,7 @@ ListPieces::Totals ListPieces::Totals::of(const Piece& piece) {
           .has_new = is_present && piece.added.time != 0,
           .has_open = piece.is_open,
           .has_values = !piece.values.empty(),
+          .has_lapse = !piece.lapses.empty(),
           .differs = piece.is_shown != is_present || !piece.values.empty()};
 }
 
@@ -118,6 +150,7 @@ void ListPieces::Totals::add(const Totals& other) {
   has_new = has_new || other.has_new;
   has_open = has_open || other.has_open;
   has_values = has_values || other.has_values;
+  has_lapse = has_lapse || other.has_lapse;
   differs = differs || other.differs;
 }
 
@@ -138,6 +171,7 @@ void ListPieces::Node::rebuild() {
     writes.add(piece.added);
     if (piece.replaced.time != 0) writes.add(piece.replaced);
     for (const Dot& dot : piece.removed) writes.add(dot);
+    for_each_of_lapses(piece, [&](const Dot& dot) { writes.add(dot); });
   }
 }
 
@@ -226,6 +260,7 @@ void ListPieces::add_view(Node& node, View& view) {
     for (const Piece& piece : node.pieces) {
       add(piece.added);
       std::ranges::for_each(piece.removed, add);
+      for_each_of_lapses(piece, add);
     }
     view.count += visible(node);
   } else {
@@ -334,6 +369,12 @@ void ListPieces::change(std::size_t index, std::size_t count, const Visit& visit
 void ListPieces::change_open(const Visit& visit) {
   visit_leaves({&write_, 1}, std::mem_fn(&Totals::has_open), [&](Piece& piece) {
     if (piece.is_open) visit(piece);
+  });
+}
+
+void ListPieces::change_lapsed(const Visit& visit) {
+  visit_leaves({&write_, 1}, std::mem_fn(&Totals::has_lapse), [&](Piece& piece) {
+    if (!piece.lapses.empty()) visit(piece);
   });
 }
 

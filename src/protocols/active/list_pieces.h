@@ -3,7 +3,8 @@
 //
 // Vocabulary   A *piece* is a run of elements that the same writes have added and removed. The
 //              *viewer* is the author of the current write. The *open* piece holds the elements
-//              that are at rest, until a write reveals their number.
+//              that are at rest, until a write reveals their number. A *lapse* is a removal by an
+//              expiry, which a revival can undo (expiry.h).
 // How it works The pieces are the leaves of a tree. Each node knows the first and the last write of
 //              each writer below it, so it can answer at once for a viewer that had seen all of
 //              them or none. For other viewers it caches the count that it computed last.
@@ -23,6 +24,10 @@ namespace banyan::active {
 class ListPieces {
  public:
   enum class End : std::uint8_t { none, head, tail };
+  struct Lapse {
+    Dot expiry;
+    Dot revival{};  // the time is 0 if there is none; each further revival has its own Lapse
+  };
   struct Piece {
     Dot added{};  // the time is 0 if the addition is at rest
     std::size_t count = 0;
@@ -32,8 +37,13 @@ class ListPieces {
     std::vector<Dot> removed{};
     Dot replaced{};               // the LSET that has replaced the element
     std::vector<Bytes> values{};  // the values that the keyspace lacks
+    std::vector<Lapse> lapses{};
 
-    bool is_in(const Seen& view) const;
+    bool is_in(const Seen& view) const { return is_kept_in(view) && !has_lapsed_in(view); }
+    bool is_kept_in(const Seen& view) const;  // disregards the lapses
+    // Disregards the lapse that `but` has caused.
+    bool has_lapsed_in(const Seen& view, const Dot& but = {}) const;
+    bool is_present() const;  // for a viewer that has seen all writes
   };
   using Visit = std::function<void(Piece&)>;
 
@@ -42,6 +52,7 @@ class ListPieces {
   std::size_t size() const { return root_.totals.pieces; }
   std::size_t shown_length() const { return root_.totals.shown; }
   bool has_new_elements() const { return root_.totals.has_new; }
+  bool has_lapses() const { return root_.totals.has_lapse; }
   void for_each(const std::function<void(const Piece&)>& visit) const;
 
   // ---- Operations of the current write.
@@ -56,6 +67,7 @@ class ListPieces {
   void change(std::size_t index, std::size_t count, const Visit& visit);
   // These also visit pieces that the viewer had not seen.
   void change_open(const Visit& visit);
+  void change_lapsed(const Visit& visit);
   void change_all(const Visit& visit);
 
   // ---- Operations between writes.
@@ -98,7 +110,7 @@ class ListPieces {
     std::size_t present = 0, shown = 0;
     Dot earliest{.time = UINT64_MAX};  // the earliest addition
     Dot latest_at_tail{};
-    bool has_new = false, has_open = false, has_values = false;
+    bool has_new = false, has_open = false, has_values = false, has_lapse = false;
     bool differs = false;  // some piece differs from the keyspace
 
     static Totals of(const Piece& piece);

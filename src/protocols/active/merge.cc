@@ -83,9 +83,11 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
   if (out != nullptr) run.cover = section.cover();
-  const bool is_indexed =
-      run.lacks || run.cover || !waiting_.empty() || !section.had->is_one_span_of_all();
+  run.answers_expiries = answers_expiries && out != nullptr && !run.cover;
+  const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
+                          !section.had->is_one_span_of_all() || Revival::may_be_in(section);
   if (!is_indexed && out == nullptr) return run.taken;
+  if (expire_first(run)) return run.taken;
   find_some_keys(section, some_keys_);
   if (is_indexed) {
     constexpr std::size_t kIndexedAtOnce = 64 * 1024;
@@ -100,7 +102,14 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   // As long as every write runs unchanged, the section itself will be written to the log.
   const char* const begin = section.bytes.data();
   Writes writes(section);
+  Write previous;  // has only its place in the section
   while (const Write* const write = writes.next()) {
+    if (!previous.raw.empty() && expired_before(*write, run)) {
+      journal_.cut_last(previous);
+      break;
+    }
+    previous.raw = write->raw;
+    previous.position = write->position;
     std::optional<Block> outcome;
     if (out != nullptr) run.out = &outcome.emplace(out->data());
     if (is_indexed && write->is_function()) journal_.add_function(*write);
@@ -112,6 +121,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     else
       handling = is_indexed ? take(*write, run) : Handling::as_it_is;
     if (out == nullptr) continue;
+    if (handling != Handling::done && revive(*write, nullptr, run)) handling = Handling::done;
     const bool has_run = handling != Handling::done && is_obeyed(*write) &&
                          out->data().run(write->database, write->words);
     if (!has_run && handling == Handling::as_it_is_or_merged) merge(*write, run);
@@ -124,9 +134,12 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     journal_.cut_last(*write);
     break;
   }
-  if (!run.cover) return run.taken;
+  if (!run.cover && run.outlived.empty()) return run.taken;
+  run.out = out;
   finish(*out, run.taken.answers);
-  defuse(run.taken.answers, out->data());
+  Answers revivals = recall(run);
+  if (run.cover) defuse(run.taken.answers, out->data());
+  std::ranges::move(revivals, std::back_inserter(run.taken.answers));
   return run.taken;
 }
 
@@ -170,7 +183,8 @@ Merge::Handling Merge::take(const Write& write, Run& run) {
   // The keys of one command may lie in slots of several nodes.
   const bool is_ours =
       keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
-  Unseen unseen = is_ours ? Unseen::none : Unseen::other;
+  // The command of a revival does not say what it does.
+  Unseen unseen = is_ours && !Revival::of(write) ? Unseen::none : Unseen::other;
   const auto waits = [&](Bytes key) {
     return !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
   };
@@ -255,18 +269,30 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   (void)histories_.read(name, need);
   const KeyHistory& history = histories_.at(name);
   Findings found;
+  // The expiry and the revival together leave the key as it is, so neither is applied to it.
+  if (revive(write, &history, run)) {
+    histories_.take(name, {need.from, need.before, need.list, nullptr}, write, edit, by, found);
+    return histories_.release(name);
+  }
+  std::optional<UnixMs> ended;
   std::string answer;
-  if (run.out != nullptr)
-    answer = edit.is_expiry ? history.answer_to_expiry(edit, by, run.out->data())
-                            : history.answer_to_removal(edit, by, run.out->data());
+  if (run.out != nullptr && edit.is_expiry)
+    ended = history.answer_to_expiry(edit, by, run.out->data());
+  else if (run.out != nullptr)
+    answer = history.answer_to_removal(edit, by, run.out->data());
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
+  note_outlived(name, edit, run);
   if (const store::Entry* const entry = run.out->data().find(name.first, name.second);
       answer.empty() && history.may_wait(edit, entry))
     return wait(name, entry);
   show(name, *run.out, run.taken.answers);
-  if (!answer.empty() && (edit.is_expiry || run.out->data().find(name.first, name.second)))
+  const store::Entry* const rest = run.out->data().find(name.first, name.second);
+  // An expiry holds exactly what it removes, because a recall counts the elements of a list.
+  if (ended && Lifetime::of(edit).deadline_in(rest))
+    answer = Lifetime::of(edit).expiry_command(*rest, *ended);
+  if (!answer.empty() && rest != nullptr)
     run.taken.answers.emplace_back(name.first, std::move(answer));
 }
 

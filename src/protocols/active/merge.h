@@ -32,7 +32,8 @@ class Merge {
   // Commands that this site must log as its own writes before it merges any more.
   using Answers = std::vector<std::pair<unsigned, std::string>>;
   struct Taken {
-    // Nothing was merged, because a part of a long history had to be read first.
+    // Nothing was merged, because a part of a long history had to be read first, or the answers
+    // must be logged first.
     bool is_busy = false;
     // The whole section ran unchanged, and nothing was added to `out`.
     bool is_verbatim = true;
@@ -40,6 +41,8 @@ class Merge {
     // If there are answers, the section was truncated after the write that needs them.
     Answers answers{};
   };
+  // Whether expiries may be answered (expiry.h). The answers must then run before further merges.
+  bool answers_expiries = false;
   // Merges the last section of the journal. `had` is what this site had before that section, in all
   // its slots. If `out` is null, as on a replica, no commands are run.
   Taken take_last(const Progress& had, Block* out, bool may_be_busy);
@@ -68,6 +71,9 @@ class Merge {
     Journal::Window window;
     bool lacks;  // the section's author had not seen all of the journal
     std::optional<Cover> cover{};
+    bool answers_expiries = false;
+    // The keys and fields that may have to be recalled at the end of the section.
+    std::set<std::pair<KeyName, std::optional<Bytes>>> outlived{};
     Taken taken{};
   };
   enum class Handling : std::uint8_t { done, as_it_is, as_it_is_or_merged };
@@ -85,6 +91,14 @@ class Merge {
   std::optional<bool> is_latest_set(const Write& write, Journal::Ref ref, const Run& run);
   void merge(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
+  // merge_expiry.cc
+  std::optional<Lifetime> expired_before(const Write& write, const Run& run) const;
+  bool expire_first(Run& run) const;
+  static bool is_early(const Write& write, const Edit& expiry, const Run& run);
+  static bool revive(const Write& write, const KeyHistory* history, Run& run);
+  void note_outlived(const KeyName& name, const Edit& edit, Run& run);
+  Answers recall(Run& run);
+
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
   void take_function(const Write& write, Run& run);

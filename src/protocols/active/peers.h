@@ -17,7 +17,8 @@ namespace banyan::active {
 
 // The versions of the protocol between sites that this program supports. Two sites use the newest
 // one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
-// adds covers and clocks. Version 4 links sites that each have data at rest that the other lacks.
+// adds covers and clocks. Version 4 adds revivals, and links sites that each have data at rest that
+// the other lacks.
 inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 4;
 
 using BySite = std::map<std::string, Progress>;

@@ -275,10 +275,10 @@ TEST(Copy, a_site_that_was_given_up_tells_what_may_have_been_the_later_write) {
   write_all(sites, 0, commands_in("MSET price sunday stock 1"));
   ASSERT_TRUE(sites.settle());
   write_all(sites, 1, commands_in("SET price monday; DEL stock"));
-  Site::write_given_up({"b"}, sites[0]);
+  write_given_up({"b"}, sites[0]);
   write_all(sites, 0, commands_in("MSET price friday stock 2"));
   sites[0].maintain();
-  Site::write_given_up({}, sites[0]);
+  write_given_up({}, sites[0]);
   EXPECT_EQ(copy_one(sites), 1U);
   EXPECT_EQ(sites[0].content(), (Keys{{"price", "monday"}}));
   EXPECT_EQ(sites[1].dropped, "[friday][2]");
@@ -288,13 +288,13 @@ TEST(Copy, a_site_that_was_given_up_for_hours_keeps_its_writes) {
   TestSites sites(2, true);
   write_all(sites, 1, {{"INCR", "n"}});
   ASSERT_TRUE(sites.settle());
-  Site::write_given_up({"b"}, sites[0]);
+  write_given_up({"b"}, sites[0]);
   for (int hour = 0; hour < 3; ++hour) {
     for (const std::size_t site : {0U, 1U}) write_all(sites, site, {{"INCR", "n"}});
     sites[0].maintain();
     sites.advance(3'600'000);
   }
-  Site::write_given_up({}, sites[0]);
+  write_given_up({}, sites[0]);
   sites[0].maintain();
   EXPECT_EQ(copy_one(sites), 1U);
   EXPECT_EQ(sites[0].content(), (Keys{{"n", "7"}}));

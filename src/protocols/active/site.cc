@@ -85,6 +85,7 @@ bool Site::read_note(const NoteView& note, Bytes raw, Bytes following, bool may_
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
   if (note.kind == Note::homes) home_moves_.add(HomeMoves::unpack(in));
   if (note.kind == Note::lost) lost_ = Progress::unpack(in);
+  if (note.kind == Note::protocols) protocols_ = unpack_protocols(in);
   if (note.kind == Note::due)
     if (auto repair = MergeState::Repair::unpack(in)) merge_.add_repair(*std::move(repair));
   if (note.kind == Note::replaced) {

@@ -22,6 +22,12 @@
 
 namespace banyan::active {
 
+// The first version of the protocol between sites (peers.h) that has revivals (expiry.h).
+inline constexpr unsigned kProtocolOfRevivals = 4;
+using Protocols = std::map<std::string, unsigned>;  // by site
+void pack(const Protocols& protocols, Packer& out);
+Protocols unpack_protocols(Unpacker& in);
+
 // The complete state of some slots.
 struct SlotState {
   Slots slots{};  // the state of those that `has` lacks is discarded
@@ -50,6 +56,8 @@ class Site {
   const Slots& own_slots() const { return own_slots_; }
   const std::set<std::string>& given_up() const { return given_up_; }
   const HomeMoves& home_moves() const { return home_moves_; }
+  // The versions that the other sites spoke last, as far as this site has ever been linked to them.
+  const Protocols& protocols() const { return protocols_; }
   // True if the site is known to lack writes that are at rest in another site.
   bool has_lost_data() const { return !has_.has(lost_.only(own_slots_)); }
   const Journal& journal() const { return journal_; }
@@ -99,7 +107,6 @@ class Site {
   // keys count as a history that no other site has.
   static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
   static void write_forget(const Slots& slots, Data& data);
-  static void write_given_up(const std::set<std::string>& sites, Data& data);
   // Records that this site lacks some of these writes, unless it knows of a loss in those slots. An
   // empty argument ends that knowledge.
   void write_lost(const Progress& lost, Data& data) const;
@@ -156,6 +163,7 @@ class Site {
   Slots own_slots_;
   std::set<std::string> given_up_;
   HomeMoves home_moves_;
+  Protocols protocols_;
   Time clock_ = 0;  // at least the time of the latest write that the site has
   Time merged_time_ = 0;
 
@@ -179,6 +187,10 @@ class Site {
   bool has_merged_ = false;  // the entries being read are those that take() wrote
   resp::RequestParser parser_;
 };
+
+// What a primary logs about the other sites. Site::given_up() and Site::protocols() then return it.
+void write_given_up(const std::set<std::string>& sites, Data& data);
+void write_protocols(const Protocols& protocols, Data& data);
 
 // The invariants above, as checks (invariants.cc).
 class Site::Invariants {

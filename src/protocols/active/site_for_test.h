@@ -7,7 +7,7 @@
 #include "commands/keys.h"
 #include "commands/keys/families.h"
 #include "data/persist/value_commands.h"
-#include "protocols/active/copy.h"
+#include "protocols/active/copies/copy.h"
 #include "protocols/active/peers.h"
 #include "protocols/active/site_rules.h"
 #include "resp/request_writer.h"

@@ -1,15 +1,14 @@
 #include "protocols/active/site_rules.h"
 
 #include "base/crc.h"
-#include "commands/collections/list_handlers.h"
 #include "commands/keys.h"
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
-#include "data/values/list.h"
 #include "data/values/opaque_body.h"
 #include "data/values/set.h"
+#include "protocols/active/beginnings.h"
 #include "protocols/active/data.h"
-#include "resp/by_server.h"
+#include "protocols/active/logged_forms.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -17,42 +16,6 @@ namespace banyan::active {
 namespace {
 
 using commands::Call;
-using Words = std::vector<std::string>;
-
-Result<> run_handler(Call& call) { return call.spec.run(call); }
-void log(Call& call, const Words& words) {
-  call.effects().instead(Command(words.begin(), words.end()));
-}
-
-// Runs the handler, and returns true if it has changed any data.
-Result<bool> changes(Call& call) {
-  TRY_DO(run_handler(call));
-  return call.effects().dirty() > 0;
-}
-
-// The commands that the handler wants to be logged.
-std::vector<Words> all_logged(const Call& call) {
-  if (call.effects().verbatim()) return {{call.words.begin(), call.words.end()}};
-  std::vector<Words> all;
-  Writes writes(call.effects().encoded(), 0, 0);
-  while (const Write* const write = writes.next())
-    all.emplace_back(write->words.begin(), write->words.end());
-  return all;
-}
-
-// Returns the last of those commands.
-Words logged(const Call& call) {
-  std::vector<Words> all = all_logged(call);
-  return all.empty() ? Words() : std::move(all.back());
-}
-
-// Logs a DEL if the key has become empty. Other sites may have further elements, but those that
-// this site had are gone, together with the deadline.
-void log_if_gone(Call& call, Bytes key) {
-  if (call.db.peek(call.db.key(key)) != nullptr) return;
-  if (call.effects().verbatim()) call.effects().instead(call.words);
-  call.effects().instead({resp::kDeletionOfEmptied, key});
-}
 
 Result<> shrink(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
@@ -161,142 +124,6 @@ Result<> write_whole(Call& call, const Rules&) {
   for (const commands::KeyPosition& key : keys)
     if (!has(key.flags, commands::KeyFlag::ro))
       log_whole(call, database, call.db.key(call.arg(key.word)));
-  return {};
-}
-
-// ---- Lists.
-
-const store::Entry* find_list(Call& call, const store::Key& key) {
-  const store::Entry* const entry = call.db.peek(key);
-  return entry != nullptr && entry->type() == values::Type::list ? entry : nullptr;
-}
-
-// Returns the indexes for Note::list. It must be called before the command runs.
-std::string places_of(Call& call, const values::ListView& list) {
-  const auto size = static_cast<std::int64_t>(list.size());
-  const std::int64_t number = parse_int(call.arg(call.size() > 2 ? 2 : 1)).value_or(0);
-  if (call.spec.name == "lset") return "," + std::to_string(number < 0 ? number + size : number);
-  const bool inserts = call.spec.name == "linsert", is_backward = !inserts && number < 0;
-  if (!inserts && call.spec.name != "lrem") return "";
-  const std::uint64_t wanted = inserts ? 1
-                               : number == 0
-                                   ? UINT64_MAX
-                                   : static_cast<std::uint64_t>(std::abs(std::max(number, -size)));
-  const auto value = encodings::ListpackValue::of(call.arg(3));
-  std::vector<std::int64_t> found;
-  std::int64_t at = is_backward ? size - 1 : 0;
-  list.visit(static_cast<std::size_t>(at), list.size(), is_backward, [&](const auto& element) {
-    if (element.equals(value)) found.push_back(at + (inserts && call.is(2, "after") ? 1 : 0));
-    at += is_backward ? -1 : 1;
-    return found.size() < wanted;
-  });
-  std::ranges::sort(found);
-  std::string text;
-  for (const std::int64_t place : found) text += "," + std::to_string(place);
-  return text;
-}
-
-// Returns the hashes for Note::list, unless there are very many. It must be called before the
-// command runs.
-std::string hashes_of(Call& call, const values::ListView& list) {
-  constexpr std::size_t kHashesMax = 10'000;
-  const Bytes name = call.spec.name.substr(call.spec.name.starts_with('b') ? 1 : 0);
-  if (name == "linsert" || name == "lrem" || name.ends_with("pushx")) return "";
-  const auto number = [&](std::size_t word) { return parse_int(call.arg(word)).value_or(0); };
-  const std::size_t size = list.size(), last = call.size() - 1;
-  std::array<Range, 2> removed{};
-  if (name == "ltrim") {
-    const Range kept = clamp_range(number(2), number(3), size);
-    removed = {{{0, kept.first}, {kept.first + kept.count, size - kept.first - kept.count}}};
-  } else if (name == "lset") {
-    removed[0] = clamp_range(number(2), number(2), size);
-  } else if (name == "lmovem") {
-    const auto options = collections::move_options(call).value_or(collections::MoveOptions{});
-    const std::size_t count = options.count_of(size);
-    removed[0] = {options.from == encodings::ListEnd::head ? 0 : size - count, count};
-  } else {
-    const bool has_count = name == "lmpop"
-                               ? number(last) > 0
-                               : name == call.spec.name && name.size() == 4 && last == 2;
-    const std::size_t count =
-        std::min(has_count ? static_cast<std::size_t>(number(last)) : 1, size);
-    const bool is_left = name == "lpop" || (name == "lmove" && call.is(3, "left")) ||
-                         (name == "lmpop" && call.is(has_count ? last - 2 : last, "left"));
-    removed[0] = {is_left ? 0 : size - count, count};
-  }
-  if (removed[0].count + removed[1].count > kHashesMax) return "";
-  Packer out{",#"};
-  IntegerText room;
-  for (const Range range : removed)
-    if (range.count > 0)
-      list.visit(range.first, range.count, false, [&](const auto& element) {
-        return out.hash(name_hash(element.as_text(room))), true;
-      });
-  return std::move(out.bytes);
-}
-
-// These commands take their elements from the first of their keys that is a list.
-Result<> change_list(Call& call, const Rules&) {
-  std::size_t length = 0;
-  std::string places;
-  for (std::size_t i = 0; i < call.keys.size() && length == 0; ++i)
-    if (const store::Entry* const entry = find_list(call, call.keys[i])) {
-      const values::ListView list(entry->body());
-      length = list.size();
-      places = places_of(call, list) + hashes_of(call, list);
-    }
-  TRY(const bool has_changed, changes(call));
-  if (!has_changed) return {};
-  if (call.effects().verbatim() && (call.spec.name == "lpop" || call.spec.name == "rpop")) {
-    call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + places)});
-    call.effects().instead(call.words);  // the most frequent commands need no copy of their words
-    return log_if_gone(call, call.arg(1)), Result<>();
-  }
-  Words words = logged(call);
-  call.effects().take_back();
-  const std::uint64_t name = short_name(words[0]);
-  if (name == short_name("lpushx") || name == short_name("rpushx")) {
-    words[0].pop_back();
-    return log(call, words), Result<>();
-  }
-  // A move is logged with its push first, so that a list that is rotated onto itself is never
-  // empty.
-  if (name == short_name("lmove") || equals_ignoring_case(words[0], "rpoplpush")) {
-    const bool from_head = words.size() > 3 && equals_ignoring_case(words[3], "left");
-    const bool to_head = words.size() < 5 || equals_ignoring_case(words[4], "left");
-    IntegerText room;
-    const values::ListView target(find_list(call, call.db.key(words[2]))->body());
-    const auto moved = target.peek(to_head ? encodings::ListEnd::head : encodings::ListEnd::tail);
-    call.effects().instead({to_head ? "LPUSH" : "RPUSH", words[2], moved.as_text(room)});
-    if (words[1] == words[2]) ++length;
-    words = {from_head ? "LPOP" : "RPOP", words[1]};
-  }
-  call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + places)});
-  log(call, words);
-  log_if_gone(call, words[1]);
-  return {};
-}
-
-// The handler logs a push and a pop, in either order.
-Result<> move_elements(Call& call, const Rules&) {
-  const store::Entry* const source = find_list(call, call.key());
-  if (source == nullptr) return run_handler(call);
-  const values::ListView list(source->body());
-  std::size_t length = list.size();
-  const std::string hashes = hashes_of(call, list);
-  TRY(const bool has_changed, changes(call));
-  if (!has_changed) return {};
-  const std::vector<Words> all = all_logged(call);
-  call.effects().take_back();
-  // Deletions of keys that had expired come first, and stay in the log.
-  for (const Words& words : std::span(all).last(2)) {
-    if (words[0].ends_with("POP"))
-      call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + hashes)});
-    else if (words[1] == call.arg(1))
-      length += words.size() - 2;
-    log(call, words);
-  }
-  log_if_gone(call, call.arg(1));
   return {};
 }
 
@@ -430,34 +257,43 @@ Result<> Rules::set(Call& call, const Rules& rules) {
   return {};
 }
 
+Result<> Rules::remove_keys(Call& call, const Rules& rules) {
+  TRY(const bool has_changed, changes(call));
+  const bool has_met_expired = call.effects().count() > 0;
+  if (!has_changed && (has_met_expired || rules.expiries_.may_lack_keys))
+    call.effects().instead(call.words);
+  return {};
+}
+
 Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
   const std::pair<Form, Bytes> forms[] = {
       {set, " set "},
+      {remove_keys, " del unlink "},
       {add_members, " sadd setbit zadd "},
       {add_items, " bf.madd "},
       {add_real, " incrbyfloat hincrbyfloat "},
       {pop_members, " spop "},
       {move_member, " smove "},
       {set_deadline, " expire expireat pexpire pexpireat "},
-      {move_elements, " blmovem lmovem "},
+      {[](Call& call, const Rules&) { return move_elements(call); }, " blmovem lmovem "},
       {write_whole, " himport|set "},
       {refuse, " swapdb "},
       {add_entry, " xadd "},
       {trim_stream, " xtrim "},
       {place_group, " xgroup|create xgroup|setid "},
       {remove_consumer, " xgroup|delconsumer "},
-      {change_list,
+      {[](Call& call, const Rules&) { return change_list(call); },
        " blmove blmpop blpop brpop brpoplpush linsert lmove lmpop lpop lpushx lrem lset ltrim rpop"
        " rpoplpush rpushx "},
       {shrink,
        " bzmpop bzpopmax bzpopmin hdel hexpire hexpireat hgetdel hgetex hpexpire hpexpireat hsetex"
        " srem zmpop zpopmax zpopmin zrem zremrangebylex zremrangebyrank zremrangebyscore "},
       {nullptr,
-       " append bitfield decr decrby del delifeq flushall flushdb geoadd getdel getex getset "
+       " append bitfield decr decrby delifeq flushall flushdb geoadd getdel getex getset "
        "hincrby"
        " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex "
        "rpush"
-       " setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby delex "
+       " setex setnx setrange xack xautoclaim xclaim xdel xreadgroup xsetid zincrby delex "
        "increx msetex xackdel xcfgset xdelex xidmprecord xnack "}};
   const std::string name = " " + std::string(spec.name) + " ";
   for (const auto& [form, names] : forms)
@@ -469,16 +305,30 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
 
 Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_lock)
     : on_lock_(std::move(on_lock)) {
-  for (std::uint32_t id = 0; id < registry.id_count(); ++id)
+  for (std::uint32_t id = 0; id < registry.id_count(); ++id) {
     forms_.push_back(form_of(registry.by_id(id)));
+    may_create_.push_back(forms_.back() != write_whole && may_create(registry.by_id(id)));
+  }
 }
 
 Result<> Rules::run(Call& call, std::size_t id) const {
   const Form form = forms_[id];
   if (&call.session == unlogged_) return run_unlogged(call, form);
-  return form == nullptr || !call.effects().wanted() || call.session.imports_slots
-             ? call.spec.run(call)
-             : form(call, *this);
+  if (!call.effects().wanted() || call.session.imports_slots) return call.spec.run(call);
+  const Beginning beginning = may_create_[id] ? beginning_of(call) : Beginning::none;
+  TRY_DO(form == nullptr ? call.spec.run(call) : form(call, *this));
+  if (beginning != Beginning::none) mark_beginning(call, beginning);
+  return {};
+}
+
+void Rules::before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
+                          std::optional<Bytes> field) const {
+  const Lifetime lifetime{entry.key(), field};
+  const UnixMs deadline = lifetime.deadline_in(&entry).value_or(kNoExpiry);
+  if (deadline < expiries_.final_before || !context.effects.wanted()) return;
+  const bool is_unshared =
+      expiries_.is_unshared && expiries_.is_unshared(context, database, entry.key(), deadline);
+  context.effects.before({"PING", lifetime.expiry_note(entry, deadline, !is_unshared)});
 }
 
 Result<> Rules::run_unlogged(Call& call, Form form) const {

@@ -5,7 +5,7 @@
 //              list was. Increments of reals are logged as increments. The ID of a stream entry
 //              identifies its site, because its sequence number modulo eight is the site's number.
 //              SWAPDB is refused. Expired data are only hidden, except from a command that may
-//              create or delete them.
+//              create or delete them. A write that creates a key is marked (expiry.h).
 // Threads      Any worker may run commands. For the other calls, it must be alone on the node.
 #pragma once
 
@@ -27,22 +27,38 @@ class Rules final : public commands::SiteRules {
   // Call this if another site may have the same number. Until the number is set again, the sequence
   // numbers of new entries are large, and also depend on the name of this site.
   void add_name_to_ids(Bytes name);
+  struct Expiries {
+    // Data with an earlier deadline cannot be renewed any more, so their deletion is final.
+    UnixMs final_before = 0;
+    // This site may have deleted keys that another site has renewed. A DEL is then logged even if
+    // it finds nothing, so that such a key does not return.
+    bool may_lack_keys = false;
+    // Returns true if no site that may still renew the key has received it. Any worker calls it.
+    std::function<bool(const commands::Context&, unsigned database, Bytes key, UnixMs deadline)>
+        is_unshared{};
+  };
+  Expiries& expiries() { return expiries_; }
   // Commands of this session run unchanged, and are not logged.
   void set_unlogged(const commands::Session& session) { unlogged_ = &session; }
   // While this is not null, what those commands would log is appended to it.
   void capture(std::string* logged) { captured_ = logged; }
 
   Result<> run(commands::Call& call, std::size_t id) const override;
+  void before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
+                     std::optional<Bytes> field) const override;
 
  private:
   using Form = Result<> (*)(commands::Call&, const Rules&);
   static Form form_of(const commands::CommandSpec& spec);
   static Result<> set(commands::Call& call, const Rules& rules);
   static Result<> add_entry(commands::Call& call, const Rules& rules);
+  static Result<> remove_keys(commands::Call& call, const Rules& rules);
   Result<> run_unlogged(commands::Call& call, Form form) const;
 
   std::vector<Form> forms_;  // by command id; null if it is logged as on any primary
   std::function<void(Bytes)> on_lock_;
+  std::vector<bool> may_create_;  // by command id; false for those that replace their key
+  Expiries expiries_;
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
   std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;
   const commands::Session* unlogged_ = nullptr;

@@ -5,6 +5,23 @@ namespace banyan::active {
 
 static constexpr std::uint64_t kFormat = 1;
 
+void pack(const Protocols& protocols, Packer& out) {
+  out.number(protocols.size());
+  for (const auto& [site, version] : protocols) {
+    out.text(site);
+    out.number(version);
+  }
+}
+
+Protocols unpack_protocols(Unpacker& in) {
+  Protocols protocols;
+  for (std::size_t left = in.count(); left > 0 && in.is_good(); --left) {
+    const std::string site(in.text());
+    protocols[site] = static_cast<unsigned>(in.number(UINT16_MAX));
+  }
+  return protocols;
+}
+
 void Site::pack_around_sections(const Slots& slots, bool has_traces, Packer& head,
                                 Packer& tail) const {
   slots.slots().pack(head);
@@ -64,6 +81,7 @@ std::shared_ptr<SavedSite> Site::begin_saving() const {
   home_moves_.pack(tail);
   lost_.pack(tail);
   confirmed_.pack(tail);
+  active::pack(protocols_, tail);
   return std::make_shared<SavedSite>(std::move(out.bytes), journal_.sections(), has_.slots(),
                                      std::move(tail.bytes));
 }
@@ -117,6 +135,7 @@ bool Site::end_loading() {
   home_moves_ = HomeMoves::unpack(in);
   lost_ = Progress::unpack(in);
   confirmed_ = in.is_at_end() ? SlotState::presumed_confirmed(rested_) : Progress::unpack(in);
+  protocols_ = unpack_protocols(in);
   return true;
 }
 

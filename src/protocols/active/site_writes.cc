@@ -39,10 +39,16 @@ void Site::write_forget(const Slots& slots, Data& data) {
   write_note(Note::replaced, Site("", {}).pack(slots), data);
 }
 
-void Site::write_given_up(const std::set<std::string>& sites, Data& data) {
+void write_given_up(const std::set<std::string>& sites, Data& data) {
   Packer out;
   pack_names(sites, out);
   write_note(Note::given_up, out.bytes, data);
+}
+
+void write_protocols(const Protocols& protocols, Data& data) {
+  Packer out;
+  active::pack(protocols, out);
+  write_note(Note::protocols, out.bytes, data);
 }
 
 void Site::write_lost(const Progress& lost, Data& data) const {
@@ -127,8 +133,17 @@ Site::TakeResult Site::take(const Section& section, const Slots& slots, Block& o
 std::optional<Position> Site::take_part(const Section& part, Block& out) {
   journal_.append(part);
   Block outcome(out.data());
+  // A site of an earlier version would ignore a revival, and so come to differ from the others.
+  merge_.answers_expiries =
+      postponed == nullptr && std::ranges::all_of(protocols_, [](const auto& each) {
+        return each.second >= kProtocolOfRevivals;
+      });
   Merge::Taken taken = merge_.take_last(has_, &outcome, true);
-  if (taken.is_busy) return journal_.drop_last(), std::nullopt;
+  if (taken.is_busy) {
+    journal_.drop_last();
+    if (!taken.answers.empty()) finish(out, std::move(taken.answers));
+    return std::nullopt;
+  }
   add_last();
   const Section section = journal_.last();  // the merge may have truncated it
   Packer note;

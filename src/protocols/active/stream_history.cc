@@ -73,7 +73,9 @@ std::string fields_of(Bytes command) {
 std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit, const Author& by,
                                             bool knows_key, bool is_shown) {
   const auto remove_seen = [&](auto entry) {
-    const auto is_seen = [&](const Kept& kept) { return by.has_seen(kept.dot); };
+    const auto is_seen = [&](const Kept& kept) {
+      return by.has_seen(kept.dot) || (kept.is_revived && edit.action != Edit::Action::put);
+    };
     // The removal may uncover another entry with the same ID.
     if (std::erase_if(entry->second, is_seen) > 0 && !entry->second.empty() && !is_shown)
       changed_.insert(entry->first);
@@ -100,6 +102,9 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
          entry != entries_.end() && entry->first < below;)
       entry = remove_seen(entry);
     trim_ = {by, below};
+    std::vector<std::pair<Dot, Id>>& trims = trims_[by.dot.writer];
+    while (!trims.empty() && trims.back().second <= below) trims.pop_back();
+    trims.emplace_back(by.dot, below);
     if (!is_shown) trimmed_below_ = std::max(trimmed_below_, below);
     return std::nullopt;
   }
@@ -108,7 +113,10 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
     const Id id = stream_id_in(cell.name);
     if (const auto entry = entries_.find(id); entry != entries_.end()) (void)remove_seen(entry);
     if (!is_shown) changed_.insert(id);
-    if (edit.action != Edit::Action::put) continue;
+    if (edit.action != Edit::Action::put) {
+      deletions_[id].add(by.dot);
+      continue;
+    }
     if (trim_ && id < trim_->second) trim_.reset();
     const Kept added{by.dot, cell.value, by.site};
     for (const Kept& other : entries_[id])
@@ -121,6 +129,35 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
     additions_.emplace_back(by.dot, id);
   }
   return conflict;
+}
+
+bool StreamHistory::is_deleted(Id id, const Author& unseen_by) const {
+  const auto deleted = deletions_.find(id);
+  if (deleted != deletions_.end() && !unseen_by.has_seen(deleted->second)) return true;
+  return std::ranges::any_of(trims_, [&](const auto& writer) {
+    const auto first = std::ranges::partition_point(
+        writer.second, [&](const auto& trim) { return unseen_by.has_seen(trim.first); });
+    return first != writer.second.end() && id < first->second;
+  });
+}
+
+void StreamHistory::revive(const Write& write, const Edit& edit, const Author& by, bool is_shown) {
+  // The last ID must not be set, because the stream may have later entries here.
+  const bool is_last_id = write.name == short_name("xsetid");
+  if (!is_last_id && write.name != short_name("xadd"))
+    return void(take(write, edit, by, true, is_shown));
+  if (!is_last_id && edit.action != Edit::Action::put) return;
+  const Id id = stream_id_in(write.words[2]);
+  additions_.emplace_back(by.dot, id);
+  is_made_ = is_made_ || !is_shown;
+  const auto known = entries_.find(id);
+  if (!is_shown && (known == entries_.end() || known->second.size() > 1 ||
+                    (!is_last_id && fields_of(known->second[0].command) != fields_of(write.raw))))
+    changed_.insert(id);
+  if (is_last_id || is_deleted(id, by)) return;
+  if (trim_ && id < trim_->second) trim_.reset();
+  if (known == entries_.end() && !is_shown) ++new_entries_;
+  entries_[id].push_back({by.dot, write.raw, by.site, true});
 }
 
 void StreamHistory::remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown) {

@@ -18,6 +18,9 @@ class StreamHistory {
   // the one that loses.
   std::optional<Conflict> take(const Write& write, const Edit& edit, const Author& by,
                                bool knows_key, bool is_shown);
+  // Takes one of the commands of a revival (expiry.h). Its entries give way to the deletions and
+  // trims that are concurrent with it.
+  void revive(const Write& write, const Edit& edit, const Author& by, bool is_shown);
   // Removes the matching writes, together with everything that is at rest.
   void remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown);
 
@@ -31,8 +34,10 @@ class StreamHistory {
   struct Kept {
     Dot dot;
     Bytes command, site;
+    bool is_revived = false;
   };
 
+  bool is_deleted(Id id, const Author& unseen_by) const;
   void make_anew(const KeyPlace& place);
   void show_removals(const KeyPlace& place);
   void show_entries(const KeyPlace& place);
@@ -45,6 +50,9 @@ class StreamHistory {
   // The last trim. Another trim that had seen the same writes finds nothing to remove below this
   // ID.
   std::optional<std::pair<Author, Id>> trim_;
+  std::map<Id, Seen> deletions_;
+  // For each writer, the trims that no later one has exceeded.
+  std::map<Writer, std::vector<std::pair<Dot, Id>>> trims_;
 
   // The changes that have not been applied to the keyspace yet.
   bool is_removed_ = false, is_made_ = false;

@@ -105,7 +105,7 @@ Traces::SlotTraces Traces::compacted(const SlotTraces& traces) {
       if (trace.change.time != 0)
         fewer.add({Kind::change, last.owner, trace.change, last.key, cell});
     }
-    if (last.kind < Kind::replace || key.cells.size() > 1)
+    if (last.dot.time != 0 && (last.kind < Kind::replace || key.cells.size() > 1))
       fewer.add({Kind::touch, last.owner, last.dot, last.key});
   }
   fewer.compacted_size = fewer.records.size();
@@ -117,6 +117,7 @@ Traces::SlotTraces Traces::compacted(const SlotTraces& traces) {
 void Traces::add(const Section& section, const Progress& known) {
   asked_.clear();
   Writes writes(section);
+  Edit last;
   while (const Write* const write = writes.next()) {
     const Record record{.owner = owner_of(section.site, write->database),
                         .dot = write->first_dot(section),
@@ -133,8 +134,14 @@ void Traces::add(const Section& section, const Progress& known) {
           section.had->spans()[0].first);
     const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-      if (const Slot slot = store::slot_of(write->words[i]); counts(slot))
-        add(read_edit(*write, i), record, slot);
+      if (const Slot slot = store::slot_of(write->words[i]); counts(slot)) {
+        Edit edit = read_edit(*write, i);
+        // The deletion of an empty key is of the same kind as the write that has emptied it. If
+        // there is none, it only says that the key is missing.
+        if (edit.is_emptied) edit.is_expiry = last.is_expiry;
+        if (!edit.is_emptied || last.key == edit.key) add(edit, record, slot);
+        last = std::move(edit);
+      }
   }
 }
 
@@ -149,8 +156,11 @@ void Traces::add(const Edit& edit, Record record, Slot slot) {
                 : edit.action == Edit::Action::change                                ? Kind::change
                 : edit.replaces                                                      ? Kind::replace
                                                                                      : Kind::put;
+  if (edit.begins_key && !edit.removes_key())
+    add({Kind::put, record.owner, record.dot, record.key, cell_hash(kBeginning)}, slot);
   record.cell = edit.is_expiry ? 1 : 0;
   if (record.kind <= Kind::touch) return add(record, slot);
+  if (edit.is_expiry) record.dot = {.writer = record.dot.writer};  // it only erases a trace
   for (const Edit::Cell& cell : edit.cells) {
     record.cell = cell_hash(cell.name);
     add(record, slot);

@@ -31,6 +31,8 @@ class Traces {
   // A library of functions is traced as a key of this database, in the first slot of its section.
   // The empty name stands for all libraries.
   static constexpr unsigned kLibraries = UINT16_MAX;
+  // A write that creates a key (expiry.h) is also traced as a put of this cell.
+  static constexpr Bytes kBeginning{"\0beginning", 10};
   // The times of the last writes to a key and to one of its cells; 0 if there was none.
   struct Times {
     Time key = 0, put = 0, change = 0;

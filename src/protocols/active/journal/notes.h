@@ -23,10 +23,11 @@ enum class Note : char {
   // Ends the outcome that `merged` or `replaced` began. Own writes follow in the same transaction,
   // because they must not be lost separately.
   own = 'o',
-  trimmed = 'r',   // the journal was trimmed
-  given_up = 'f',  // the sites for which no writes are kept
-  homes = 'h',     // the homes that have moved (home_moves.h)
-  lost = 'k',      // writes that are at rest in another site, and that this site was found to lack
+  trimmed = 'r',    // the journal was trimmed
+  given_up = 'f',   // the sites for which no writes are kept
+  homes = 'h',      // the homes that have moved (home_moves.h)
+  lost = 'k',       // writes that are at rest in another site, and that this site was found to lack
+  protocols = 'q',  // the version of the protocol that each other site spoke last
   // A repair that the primary will write. Replicas cannot derive it, because the need showed only
   // when the primary changed its keyspace.
   due = 'd',
@@ -38,8 +39,12 @@ enum class Note : char {
   // The length of the list before the next write, and the indexes that the write changed. If the
   // write does not name the elements that it removes, their hashes follow after a #.
   list = 'l',
-  below = 'b',  // the next write, XTRIM MAXLEN, has removed the entries below this ID
-  // The next write, a DEL, and this many bytes after it together write one value.
+  // What the next write has removed: for XTRIM MAXLEN, the entries below this ID, and for an
+  // expiry,
+  // data with this deadline (expiry.h).
+  below = 'b',
+  // The next write, a DEL, and this many bytes after it together write one value. If the content
+  // begins with =, it holds the value itself, and the next write is a revival (expiry.h).
   whole = 'w',
   repair = 'p',  // the next write repeats a value, and replaces nothing (key_history.h)
 };

@@ -1,4 +1,4 @@
-#include "protocols/active/untraced_key.h"
+#include "protocols/active/copies/untraced_key.h"
 
 #include <tuple>
 
@@ -67,7 +67,7 @@ bool decide_untraced_key(unsigned database, Bytes name, ReplayedKey& key, bool i
       (entry->expiry() == key.deadline ? has_content(name, *entry, key.value)
                                        : entry->expiry() > key.deadline && is_renewal(*entry));
   if (!is_kept && !has_expired) out.set_aside(database, key.value);
-  return false;
+  return key.is_whole;
 }
 
 }  // namespace banyan::active

@@ -12,7 +12,7 @@
 // Threads      The caller is alone on the node.
 #pragma once
 
-#include "protocols/active/lacked_writes.h"
+#include "protocols/active/copies/lacked_writes.h"
 #include "protocols/active/site.h"
 
 namespace banyan::active {

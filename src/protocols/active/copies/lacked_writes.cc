@@ -1,4 +1,4 @@
-#include "protocols/active/lacked_writes.h"
+#include "protocols/active/copies/lacked_writes.h"
 
 #include "resp/by_server.h"
 
@@ -62,12 +62,13 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
   const Slot slot = store::slot_of(name.second);
   const Dot dot{section.time, section.writer, write.position};
   const Seen* const seen = section.had->at(slot) != nullptr ? known_.at(slot) : nullptr;
-  if (seen == nullptr || seen->has(dot) || std::exchange(key.last_dot, dot) == dot) return true;
+  if (seen == nullptr || std::exchange(key.last_dot, dot) == dot) return true;
   std::vector<std::size_t> words(write.is_flush() ? 1 : 0);
   const Write::Keys keys = write.keys();
   for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
     if (write.words[i] == name.second) words.push_back(i);
   if (words.empty()) return true;
+  if (seen->has(dot)) return note_shared(key, dot, write), true;
   if (std::exchange(key.origin_section, from.number) != from.number || write.origin.time != 0)
     key.origin = write.origin;
   const Dot origin = first_dot_of(dot, key.origin);
@@ -77,7 +78,8 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
     key.is_whole = key.is_whole || (is_replayed && fold->is_split_by(*seen));
     return true;
   }
-  if (seen->has(origin) || (write.note && write.note->kind == Note::repair)) return true;
+  if (seen->has(origin)) return note_shared(key, dot, write), true;
+  if (write.note && write.note->kind == Note::repair) return true;
   const bool is_whole = from.has_whole_keys && key.origin.writer == 0;
   return std::ranges::all_of(words, [&](std::size_t word) {
     const ReplayedKey::Step step{dot, origin, write.raw, word, section.site, true};
@@ -86,8 +88,33 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
     if (!is_replayed || (is_whole && from.obsolete.at(slot) != nullptr)) return true;
     if (write.words[0] == resp::kDeletionOfEmptied) return key.writes.on_emptied(dot), true;
     key.is_whole = key.is_whole || is_whole;
+    note_replayed(key, slot, author_of(section, write, name.second), edit);
+    if (edit.is_revival || (edit.removes_key() && edit.is_by_client()))
+      key.is_revived = edit.is_revival;
     return key.writes.add(step, write, edit, ++replayed_ > kUnfoldedMax && key.may_fold);
   });
+}
+
+// The other site lacks the limits that were read, so it has this write from an author who did too.
+void LackedWrites::note_shared(Key& key, const Dot& dot, const Write& write) {
+  if (write.is_flush() || write.name == short_name("del") || write.name == short_name("unlink"))
+    return;
+  key.others.add(dot);
+  key.has_concurrent_limit = key.has_concurrent_limit || !key.limits.dots().empty();
+}
+
+void LackedWrites::note_replayed(Key& key, Slot slot, const Author& by, const Edit& edit) const {
+  if (edit.removes_key()) key.has_concurrent_limit = false;
+  if (edit.action != Edit::Action::remove_key && !by.has_seen(key.limits))
+    key.has_concurrent_limit = true;
+  if (edit.removes_key() || edit.deadline || edit.change == Change::field_deadline ||
+      edit.is_expiry) {
+    const Seen* const trimmed = trimmed_.at(slot);
+    if (!by.has_seen(key.others) || (trimmed != nullptr && !by.has_seen(*trimmed)))
+      key.has_concurrent_limit = true;
+    key.limits.add(by.dot);
+  }
+  if (edit.action != Edit::Action::remove_key) key.others.add(by.dot);
 }
 
 // The same rules as in Traces, for the key as a whole.
@@ -115,6 +142,8 @@ void LackedWrites::pass_to(const KeyName& name, ReplayedKey& key) {
   if (found == keys_.end()) return;
   found->second.writes.pass_to(name.second, key);
   key.is_whole = key.is_whole || found->second.is_whole;
+  key.is_revived = found->second.is_revived;
+  key.has_concurrent_limit = found->second.has_concurrent_limit;
 }
 
 }  // namespace banyan::active

@@ -1,4 +1,4 @@
-#include "protocols/active/streamed_copy.h"
+#include "protocols/active/copies/streamed_copy.h"
 
 #include "commands/keys/dump_codec.h"
 #include "data/persist/value_commands.h"

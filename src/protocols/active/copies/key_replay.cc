@@ -1,8 +1,10 @@
-#include "protocols/active/key_replay.h"
+#include "protocols/active/copies/key_replay.h"
 
 #include "commands/streams/stream_args.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "protocols/active/copies/renewed_key.h"
+#include "protocols/active/expiry.h"
 #include "protocols/active/stream_history.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
@@ -17,13 +19,19 @@ class KeyReplay {
       : database_(database), name_(name), key_(key), out_(out) {}
 
   bool run() {
+    if (const auto renewal = find_lost_renewal(key_, entry(), data_.now()))
+      return restore(*renewal);
+    drop_outlived_expiries(key_, entry(), data_.now());
+    drop_expired_fields(key_, entry(), data_.now());
+    const LostFields lost = find_lost_fields(key_, entry(), data_.now());
+    loses_ours_ = lost.has_conflict;
     if (!choose_steps()) return false;
     if (!removal_ && steps_.empty()) return true;
     begin(removal_ ? *removal_ : steps_[0]);
     // An addition to a key that had expired by then makes a new key.
     if (!removal_ && Parsed(steps_[0]).edit.is_addition && has_expired({}, steps_[0]) &&
         key_.is_contested())
-      write({resp::by_server("DEL"), name_});
+      expire({name_});
     const bool existed = entry() != nullptr;
     if (existed) their_deadline_ = entry()->expiry();
     const UnixMs deadline = their_deadline_.value_or(key_.deadline);
@@ -34,6 +42,7 @@ class KeyReplay {
       if (!(key_.is_folded ? run_folded_step(step) : run_step(step)))
         (step.is_ours ? loses_ours_ : loses_theirs_) = true;
     if (key_.is_contested()) end_stream();
+    for (const auto& words : lost.commands) write(Command(words.begin(), words.end()));
     // What survives a removal keeps the deadline that the key had where it was added.
     if ((!existed || !key_.exists) && deadline != kNoExpiry)
       write({"PEXPIREAT", name_, std::to_string(deadline), "NX"});
@@ -65,6 +74,24 @@ class KeyReplay {
 
   // ---- The whole key.
 
+  // They have dropped a key that we have renewed. Our value returns, and their writes run on it.
+  bool restore(const Step& renewal) {
+    if ((key_.has_trimmed_rival || key_.untraced_until != 0) && entry() != nullptr) return false;
+    const std::string theirs = entry() != nullptr ? whole_commands(name_, entry()) : "";
+    const UnixMs their_deadline = entry() != nullptr ? entry()->expiry() : kNoExpiry;
+    steps_ = their_other_writes(key_);
+    removal_ = renewal;
+    key_.is_whole = true;
+    out_.run_all(database_, key_.value, key_.our_time);
+    if (!can_run_steps()) steps_.clear(), loses_theirs_ = true;
+    begin_stream();
+    for (const Step& step : steps_) loses_theirs_ = !run_step(step) || loses_theirs_;
+    if (their_deadline != kNoExpiry)
+      write({"PEXPIREAT", name_, std::to_string(their_deadline), "GT"});
+    if (loses_theirs_ && !theirs.empty()) out_.set_aside(database_, theirs);
+    return true;
+  }
+
   // Takes the last removal of the key, and drops the steps before it.
   static std::optional<Step> take_removal(std::vector<Step>& steps) {
     std::ranges::stable_sort(steps, {}, &Step::dot);
@@ -80,6 +107,10 @@ class KeyReplay {
     removal_ = take_removal(steps_);
     if (removal_ && key_.is_contested() && !is_applied(*removal_)) removal_.reset();
     if (removal_ && key_.has_trimmed_rival) return false;
+    // Our merge has spared data that a run in the order of the times would take away.
+    if (key_.has_concurrent_limit && key_.exists &&
+        (!key_.is_contested() || (removal_ && !Parsed(*removal_).edit.replaces)))
+      return false;
     if (removal_) {
       const std::optional<Step> rival = take_removal(key_.theirs);
       const auto has_value = [](const Step& step) {
@@ -96,6 +127,10 @@ class KeyReplay {
         steps_.insert(steps_.end(), key_.theirs.begin(), key_.theirs.end());
       std::ranges::stable_sort(steps_, {}, &Step::dot);
     }
+    return can_run_steps();
+  }
+
+  bool can_run_steps() {
     return std::ranges::all_of(steps_, [&](const Step& step) {
       const Parsed each(step);
       adds_entries_ = adds_entries_ || each.edit.type == Type::stream;
@@ -115,6 +150,14 @@ class KeyReplay {
            (!key_.is_foreign && removal.word != 0);
   }
 
+  // A third site may have renewed the data.
+  void expire(const Lifetime& lifetime) {
+    if (!lifetime.deadline_in(entry())) return;
+    const std::string command = lifetime.expiry_command(*entry());
+    out_.outcome.run_all(database_, command);
+    out_.add_write(database_, command);
+  }
+
   bool has_expired(const Edit& edit, const Step& step) {
     if (entry() == nullptr) return true;
     UnixMs deadline = entry()->expiry();
@@ -130,8 +173,8 @@ class KeyReplay {
     loses_theirs_ = key_.untraced_until != 0 && !edit.is_expiry && entry() != nullptr &&
                     (step.dot.time < key_.untraced_until || edit.replaces || edit.whole != 0 ||
                      !entry()->is_string());
-    if (!edit.replaces)
-      return void(write({edit.is_expiry ? resp::by_server("DEL") : "DEL", name_}));
+    if (edit.is_expiry) return expire({name_});
+    if (!edit.replaces) return void(write({"DEL", name_}));
     const std::string deadline = std::to_string(*edit.deadline);
     Command words{"SET", name_, edit.cells[0].value};
     if (*edit.deadline != kNoExpiry) words.insert(words.end(), {"PXAT", deadline});
@@ -156,9 +199,10 @@ class KeyReplay {
     if (edit.type == Type::stream) return change_stream(parsed);
     if (!key_.is_contested() || edit.type == Type::opaque) return write(parsed.write.words);
     if (edit.deadline) return set_deadline(parsed, step);
+    if (edit.change == Change::field_deadline) return set_field_deadlines(parsed);
     if (edit.action != Action::put && edit.action != Action::remove)
       return write(parsed.write.words);
-    if (edit.is_expiry) return !has_expired(edit, step) || write(parsed.write.words);
+    if (edit.is_expiry) return !has_expired(edit, step) || (expire(Lifetime::of(edit)), true);
     Command words;
     for (const Edit::Cell& cell : edit.cells) {
       const Traces::Times theirs = step.is_ours ? key_.their_times(cell.name) : Traces::Times();
@@ -203,6 +247,19 @@ class KeyReplay {
       loses_theirs_ = loses_theirs_ || key_.untraced_until != 0;
     }
     return write(parsed.write.words);
+  }
+
+  bool set_field_deadlines(const Parsed& parsed) {
+    Command words = parsed.write.words;
+    const auto fields = std::ssize(parsed.edit.cells);
+    const auto outlived = std::remove_if(words.end() - fields, words.end(), [&](Bytes field) {
+      return is_outlived(parsed.edit, field, key_, entry());
+    });
+    const auto left = fields - (words.end() - outlived);
+    const std::string count = std::to_string(left);
+    words.end()[-fields - 1] = count;
+    words.erase(outlived, words.end());
+    return left == 0 || write(words);
   }
 
   // ---- Lists.

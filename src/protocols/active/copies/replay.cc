@@ -1,6 +1,6 @@
-#include "protocols/active/replay.h"
+#include "protocols/active/copies/replay.h"
 
-#include "protocols/active/untraced_key.h"
+#include "protocols/active/copies/untraced_key.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -31,7 +31,8 @@ void Replay::remember(const KeyName& name) {
 
 void Replay::add_our_steps(const Progress& merged) {
   // Without a cover, other sites will still send their own writes.
-  if (!theirs_.has.has(merged)) unmerged_.emplace(merged, out_.may_cover ? "" : site_.name());
+  if (!theirs_.has.has(merged))
+    unmerged_.emplace(merged, site_.trimmed(), out_.may_cover ? "" : site_.name());
   for (auto& [name, key] : keys_) {
     std::size_t work = SIZE_MAX;
     if (unmerged_) (void)unmerged_->read(site_.journal(), name, true, work);
@@ -146,8 +147,10 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
   }
   // A key that only they have, although they have not written it, was removed without a trace.
   if (!key.exists && !key.is_contested() && overflowed_.at(slot) != nullptr) key.is_whole = true;
-  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_)))
+  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_))) {
+    cover_.has_whole_keys = cover_.has_whole_keys || key.is_whole;
     return write_folds(name, key);
+  }
   const store::Entry* const entry = data_.find(database, text);
   const bool wins = key.our_time >= key.their_time && (key.untraced_until == 0 || entry == nullptr);
   if (entry != nullptr ? key.is_contested() : key.their_time != 0)

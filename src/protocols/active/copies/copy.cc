@@ -1,8 +1,8 @@
-#include "protocols/active/copy.h"
+#include "protocols/active/copies/copy.h"
 
 #include "base/check.h"
 #include "data/persist/value_commands.h"
-#include "protocols/active/replay.h"
+#include "protocols/active/copies/replay.h"
 
 namespace banyan::active {
 
@@ -77,7 +77,7 @@ Copy::Preparation* preparation_of(const Site& site, Copy& copy, bool may_cover, 
         state->slots.at(store::slot_of(name.second)) == nullptr)
       return nullptr;
   // Without a cover, other sites will still send their own writes.
-  LackedWrites ours(state->has, may_cover ? "" : site.name());
+  LackedWrites ours(state->has, site.trimmed().only(state->slots), may_cover ? "" : site.name());
   Traces theirs = state->traces;
   copy.preparation = std::make_unique<Copy::Preparation>(
       *std::move(state), site.journal().sections().forgets(), std::move(ours), std::move(theirs));

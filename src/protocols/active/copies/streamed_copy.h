@@ -9,7 +9,7 @@
 
 #include "data/persist/rdb_loader.h"
 #include "data/values/encoding_limits.h"
-#include "protocols/active/copy.h"
+#include "protocols/active/copies/copy.h"
 
 namespace banyan::active {
 

@@ -1,5 +1,5 @@
 // Sites that each have data at rest that the other never had.
-#include "protocols/active/untraced_key.h"
+#include "protocols/active/copies/untraced_key.h"
 
 #include <gtest/gtest.h>
 
@@ -30,10 +30,10 @@ void rebuild(TestSites& sites, std::size_t site, Bytes backup) {
 // The site makes these writes while it has forgotten all others.
 void write_apart(TestSites& sites, std::size_t site, Bytes commands) {
   const std::vector<std::string>& names = sites[site].peers().names();
-  Site::write_given_up({names.begin(), names.end()}, sites[site]);
+  write_given_up({names.begin(), names.end()}, sites[site]);
   write_to(sites, site, commands);
   sites[site].maintain();
-  Site::write_given_up({}, sites[site]);
+  write_given_up({}, sites[site]);
 }
 
 // Checks that both sites plan the same copy, and makes it.

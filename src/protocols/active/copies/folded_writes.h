@@ -13,7 +13,7 @@
 #include <list>
 #include <unordered_map>
 
-#include "protocols/active/key_replay.h"
+#include "protocols/active/copies/replayed_key.h"
 
 namespace banyan::active {
 
@@ -22,7 +22,7 @@ class FoldedWrites {
   using Step = ReplayedKey::Step;
 
   // `has_rivals` means that the other site has changed the key too, so each put must keep its time.
-  explicit FoldedWrites(bool has_rivals) : joins_puts_(!has_rivals) {}
+  explicit FoldedWrites(bool has_rivals) : has_rivals_(has_rivals), joins_puts_(!has_rivals) {}
 
   // Writes must come in the order of the journal. Unless `may_fold` is set, the write is kept as it
   // is until the key is removed. Returns false if the write belongs between two that were combined
@@ -104,7 +104,7 @@ class FoldedWrites {
   // and the last one that was combined with another.
   Dot removed_, emptied_, closed_, combined_;
   Writer writer_ = 0;  // of the last write
-  bool joins_puts_, is_folded_ = false, has_groups_ = false;
+  bool has_rivals_, joins_puts_, is_folded_ = false, has_groups_ = false;
 };
 
 }  // namespace banyan::active

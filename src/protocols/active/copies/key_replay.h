@@ -7,37 +7,9 @@
 // Threads      The caller is alone on the node.
 #pragma once
 
-#include "protocols/active/data.h"
-#include "protocols/active/traces.h"
+#include "protocols/active/copies/replayed_key.h"
 
 namespace banyan::active {
-
-struct ReplayedKey {
-  struct Step {
-    Dot dot, origin;
-    Bytes command;
-    std::size_t word;  // the index of the key; 0 for a flush
-    Bytes site;
-    bool is_ours;
-  };
-  std::string value;  // ours, as whole_commands()
-  bool exists = false;
-  UnixMs deadline = kNoExpiry;
-  Time our_time = 0, their_time = 0;   // of the last writes that the other side lacked; 0 if none
-  bool is_whole = false;               // the key is written as a whole
-  std::vector<Step> ours{}, theirs{};  // those of these writes that are still in the journals
-  bool has_trimmed_rival = false;      // some of theirs are not
-  Time untraced_until = 0;             // until then they may have changed the key without a trace
-  bool is_foreign = false;             // and we have never had any of their data
-  std::function<Traces::Times(Bytes cell)> their_times{};
-  // If `ours` were folded (folded_writes.h): the writes that were combined, and the last write that
-  // left our key empty.
-  bool is_folded = false;
-  std::vector<Fold> folds{};
-  Dot emptied{};
-
-  bool is_contested() const { return their_time != 0 || untraced_until != 0 || !theirs.empty(); }
-};
 
 // The commands of a replay, both as the writes that other sites merge and as their outcome here.
 struct Replayed {
@@ -54,7 +26,8 @@ struct Replayed {
   Dot origin{};  // of the following writes
 };
 
-// Returns false, without having changed the key, if its writes cannot run again.
+// Returns false, without having changed the key, if its writes cannot run again. It sets `is_whole`
+// if it writes our value as a whole.
 bool replay_key(unsigned database, Bytes name, ReplayedKey& key, Replayed& out);
 
 }  // namespace banyan::active

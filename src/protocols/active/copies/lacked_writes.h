@@ -9,17 +9,17 @@
 // Threads      The same as for the site.
 #pragma once
 
-#include "protocols/active/folded_writes.h"
+#include "protocols/active/copies/folded_writes.h"
 #include "protocols/active/histories.h"
 
 namespace banyan::active {
 
 class LackedWrites {
  public:
-  // `known` is what the other site has. Unless `only_site` is empty, the writes of other sites than
-  // that one are not replayed.
-  LackedWrites(Progress known, std::string only_site)
-      : known_(std::move(known)), only_site_(std::move(only_site)) {}
+  // `known` is what the other site has, and `trimmed` what has left our journal. Unless `only_site`
+  // is empty, the writes of other sites than that one are not replayed.
+  LackedWrites(Progress known, Progress trimmed, std::string only_site)
+      : known_(std::move(known)), trimmed_(std::move(trimmed)), only_site_(std::move(only_site)) {}
 
   // Reads the writes that the key has got since the last call, as far as the journal is indexed.
   // Each takes some of the `work`. Returns false if that has run out. For `has_rivals`, see
@@ -41,7 +41,10 @@ class LackedWrites {
     };
     FoldedWrites writes;
     std::vector<Trace> traces{};
-    bool is_whole = false, may_fold = true;
+    bool is_whole = false, is_revived = false, may_fold = true;
+    // The replayed writes that end or limit a lifetime, and all writes other than deletions.
+    Seen limits{}, others{};
+    bool has_concurrent_limit = false;
     std::optional<Journal::Chain> search{};
     std::vector<Journal::Ref> unread{};  // the latest first
     Journal::Ref last = 0;
@@ -60,9 +63,11 @@ class LackedWrites {
 
   const Source& source(const Journal& journal, Journal::Number number);
   bool add(const KeyName& name, Key& key, const Source& from, const Write& write);
+  static void note_shared(Key& key, const Dot& dot, const Write& write);
+  void note_replayed(Key& key, Slot slot, const Author& by, const Edit& edit) const;
   static void trace(Key& key, const ReplayedKey::Step& step, const Edit& edit);
 
-  const Progress known_;
+  const Progress known_, trimmed_;
   const std::string only_site_;
   std::map<KeyName, Key> keys_;
   std::set<std::string, std::less<>> sites_;

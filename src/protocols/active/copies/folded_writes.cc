@@ -1,4 +1,4 @@
-#include "protocols/active/folded_writes.h"
+#include "protocols/active/copies/folded_writes.h"
 
 #include <cmath>
 #include <ranges>
@@ -88,6 +88,9 @@ std::optional<Popped> read_popped(const Write& write) {
 
 bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, bool may_fold) {
   if (step.dot < removed_) return true;
+  // If they have renewed the key, the writes before its expiry count too (renewed_key.h).
+  if (edit.removes_key() && edit.expired_at && has_rivals_)
+    return keep_closed(step), step.dot >= combined_;
   if (edit.removes_key()) return remove_key(step);
   // The puts of several writers must keep their order.
   if (std::exchange(writer_, step.origin.writer) != step.origin.writer && !kept_.empty())

@@ -1,0 +1,54 @@
+// ExpiryHorizon: decides which expired data the primary of an active site deletes, and which it
+// only hides.
+//
+// The rule     Data are deleted when no renewal can arrive any more, because this site has all
+//              writes that the others made before the deadline. A site that is away is not waited
+//              for, or its absence would fill the memory of the others. If it has renewed the data,
+//              it sends them again (protocols/active/expiry.h). A site of an earlier version cannot
+//              do that, and is always waited for.
+// Threads      The main worker's thread, inside the gate.
+#pragma once
+
+#include "node/active/site_peer.h"
+
+namespace banyan::node {
+
+class ExpiryHorizon {
+ public:
+  explicit ExpiryHorizon(SiteContext& context) : context_(context) {}
+
+  // Call this in each tick of a primary. A site that is catching up waits for all others, because
+  // the renewals that it has missed are on their way.
+  void advance(std::list<SitePeer>& peers, bool is_catching_up);
+  // No renewal can arrive for data with an earlier deadline. It is 0 until this node has met all
+  // sites.
+  UnixMs certain() const { return certain_; }
+  UnixMs of_deletions() const { return of_deletions_; }
+  // Returns true if data may have been deleted that another site has renewed.
+  bool may_lack_keys() const { return certain_ < deleted_until_; }
+  // Tells the rules how to log expiries. The caller is alone on the node.
+  void apply();
+
+ private:
+  struct Heard {
+    UnixMs clock = 0;
+    Instant at;             // when the site was last in step
+    active::Time time = 0;  // the same, as the time of a write
+  };
+  bool is_away(SitePeer& peer, std::int64_t lag_ms);
+  bool note_protocols(const std::list<SitePeer>& peers);
+  // The sites that are away, and the time after which no write has reached them.
+  struct Absence {
+    std::vector<std::string> sites;
+    active::Time since = 0;
+    bool has_begun_without_them(const active::Journal& journal, unsigned database, Bytes key) const;
+  };
+
+  SiteContext& context_;
+  std::map<std::string, Heard> heard_;
+  UnixMs certain_ = 0, of_deletions_ = 0;
+  Absence absence_;
+  UnixMs deleted_until_ = 1;  // an earlier primary may have deleted data, too
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,34 @@
+// What a replay (key_replay.h) does if one side has renewed a key or field, and the other side has
+// deleted it because it had expired there. As in a merge, such an expiry has no effect (expiry.h).
+//
+// Threads   The caller is alone on the node. `entry` is always their value of the key.
+#pragma once
+
+#include "protocols/active/copies/replayed_key.h"
+
+namespace banyan::active {
+
+// Removes those of our expiries that they have outlived, so that our earlier writes count too.
+void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now);
+
+// Removes our writes to the fields that we have created and that have expired, if they have such a
+// field of their own.
+void drop_expired_fields(ReplayedKey& key, const store::Entry* entry, UnixMs now);
+// Returns true if they have given the field a longer lifetime than this write of ours does.
+bool is_outlived(const Edit& field_deadline, Bytes field, const ReplayedKey& key,
+                 const store::Entry* entry);
+
+// If they have dropped a key that we have renewed, returns the renewal.
+std::optional<ReplayedKey::Step> find_lost_renewal(const ReplayedKey& key,
+                                                   const store::Entry* entry, UnixMs now);
+// Returns their writes without those that concern the key's lifetime, in the order of their times.
+std::vector<ReplayedKey::Step> their_other_writes(const ReplayedKey& key);
+
+// The same for the fields of a hash.
+struct LostFields {
+  std::vector<std::vector<std::string>> commands{};  // these put the fields back
+  bool has_conflict = false;  // they have written one of the fields anew, which is left to them
+};
+LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, UnixMs now);
+
+}  // namespace banyan::active

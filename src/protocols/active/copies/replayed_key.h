@@ -1,0 +1,41 @@
+// ReplayedKey: what a replay (replay.h) knows of one key.
+//
+// Threads   None; values, and views of the journals.
+#pragma once
+
+#include "protocols/active/data.h"
+#include "protocols/active/traces.h"
+
+namespace banyan::active {
+
+struct ReplayedKey {
+  struct Step {
+    Dot dot, origin;
+    Bytes command;
+    std::size_t word;  // the index of the key; 0 for a flush
+    Bytes site;
+    bool is_ours;
+  };
+  std::string value;  // ours, as whole_commands()
+  bool exists = false;
+  UnixMs deadline = kNoExpiry;
+  Time our_time = 0, their_time = 0;   // of the last writes that the other side lacked; 0 if none
+  bool is_whole = false;               // the key is written as a whole
+  bool is_revived = false;             // our value is not the sum of our writes (expiry.h)
+  std::vector<Step> ours{}, theirs{};  // those of these writes that are still in the journals
+  bool has_trimmed_rival = false;      // some of theirs are not
+  Time untraced_until = 0;             // until then they may have changed the key without a trace
+  bool is_foreign = false;             // and we have never had any of their data
+  std::function<Traces::Times(Bytes cell)> their_times{};
+  // One of our removals or deadlines is concurrent with another write that we have merged.
+  bool has_concurrent_limit = false;
+  // If `ours` were folded (folded_writes.h): the writes that were combined, and the last write that
+  // left our key empty.
+  bool is_folded = false;
+  std::vector<Fold> folds{};
+  Dot emptied{};
+
+  bool is_contested() const { return their_time != 0 || untraced_until != 0 || !theirs.empty(); }
+};
+
+}  // namespace banyan::active

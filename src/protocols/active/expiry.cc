@@ -1,0 +1,83 @@
+#include "protocols/active/expiry.h"
+
+#include "data/persist/value_commands.h"
+#include "data/values/hash_value.h"
+#include "resp/by_server.h"
+#include "resp/expiry_note.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+namespace {
+
+static_assert(resp::kExpiryNotePrefix.back() == static_cast<char>(Note::below));
+
+std::string deadline_command(const Lifetime& of, UnixMs deadline) {
+  const std::string at = std::to_string(deadline);
+  Command words = deadline == kNoExpiry
+                      ? Command{of.field ? "HPERSIST" : "PERSIST", of.key}
+                      : Command{of.field ? "HPEXPIREAT" : "PEXPIREAT", of.key, at};
+  if (of.field) words.insert(words.end(), {"FIELDS", "1", *of.field});
+  std::string command;
+  resp::append_command(command, words);
+  return command;
+}
+
+}  // namespace
+
+// ---- Expiries.
+
+Lifetime Lifetime::of(const Edit& expiry) {
+  if (expiry.action == Edit::Action::remove_key) return {expiry.key};
+  return {expiry.key, expiry.cells[0].name};
+}
+
+std::optional<UnixMs> Lifetime::deadline_in(const store::Entry* entry) const {
+  if (entry == nullptr) return std::nullopt;
+  if (!field) return entry->expiry();
+  if (type_of(*entry) != Type::hash) return std::nullopt;
+  values::HashRoom room;
+  const auto found = values::HashView(entry->body()).find(*field, room);
+  return found ? std::optional(found->expiry) : std::nullopt;
+}
+
+std::string Lifetime::value_in(const store::Entry& entry) const {
+  std::string commands;
+  if (!field) return persist::append_as_commands(commands, entry), commands;
+  values::HashRoom room;
+  const auto found = values::HashView(entry.body()).find(*field, room);
+  if (!found) return commands;
+  resp::append_command(commands, {"HSET", key, *field, found->value});
+  return commands += deadline_command(*this, found->expiry);
+}
+
+std::string Lifetime::expiry_note(const store::Entry& entry, UnixMs deadline,
+                                  bool may_be_shared) const {
+  constexpr std::size_t kValueBytesMax = 1024 * 1024, kSamples = 5;
+  std::string note = std::string(resp::kExpiryNotePrefix) + std::to_string(deadline);
+  if (!may_be_shared || (!field && entry.memory_bytes(kSamples) > kValueBytesMax)) return note;
+  return (note += '=') += value_in(entry);
+}
+
+std::string Lifetime::expiry_command(const store::Entry& entry) const {
+  return expiry_command(entry, deadline_in(&entry).value_or(kNoExpiry));
+}
+
+std::string Lifetime::expiry_command(const store::Entry& entry, UnixMs deadline) const {
+  return resp::encode_command({"PING", expiry_note(entry, deadline, true)}) +
+         (field ? resp::encode_command({resp::by_server("HDEL"), key, *field})
+                : resp::encode_command({resp::by_server("DEL"), key}));
+}
+
+// ---- Revivals.
+
+std::string Lifetime::revival_command(const store::Entry& entry, const Dot& expiry) const {
+  return revival_command(value_in(entry), deadline_in(&entry).value_or(kNoExpiry), expiry);
+}
+
+std::string Lifetime::revival_command(Bytes value, UnixMs deadline, const Dot& expiry) const {
+  return resp::encode_command({"PING", Revival{expiry, value}.note()}) +
+         deadline_command(*this, deadline);
+}
+
+}  // namespace banyan::active

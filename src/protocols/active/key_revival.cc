@@ -1,0 +1,210 @@
+// How a KeyHistory takes beginnings and revivals (expiry.h).
+#include "protocols/active/key_history.h"
+
+namespace banyan::active {
+
+namespace {
+
+// The earliest expiries have the data that other sites have had.
+void note_expiry(const Edit& removal, const Author& by, std::vector<KeyHistory::Dropped>& dropped) {
+  constexpr std::size_t kDroppedMax = 16;
+  if (removal.is_by_client()) dropped.clear();
+  if (removal.expired_at && !removal.expired_value.empty() && dropped.size() < kDroppedMax)
+    dropped.push_back({by, *removal.expired_at, removal.expired_value});
+}
+
+}  // namespace
+
+// ---- Beginnings.
+
+bool KeyHistory::outlive(const Seen& beginnings, const Author& by, UnixMs deadline) {
+  return std::ranges::any_of(beginnings.dots(), [&](const Dot& each) {
+    return !by.has_seen(each) && has_passed(deadline, each);
+  });
+}
+
+// A value that replaces the key has a deadline of its own, which competes with the others.
+void KeyHistory::begin_key(const Edit& edit, const Author& by) {
+  renewals_.begin(by);
+  if (edit.replaces) return;
+  beginnings_.add(by.dot);
+  for (Deadline& each : deadlines_) {
+    if (by.has_seen(each.dot) || !has_passed(each.at, by.dot)) continue;
+    each.is_outlived = true;
+    has_new_deadline_ = has_new_deadline_ || !is_shown_;
+  }
+}
+
+void KeyHistory::begin_field(Bytes name, const Author& by) {
+  Cell& cell = cells_[name];
+  cell.renewals.begin(by);
+  cell.beginnings.add(by.dot);
+  if (cell.count(Change::field_deadline) == 0) return;
+  const Time now_ms = by.dot.time / kTimePerMs;
+  const auto is_outlived = [&](const Changed& each) {
+    return each.kind == Change::field_deadline && !by.has_seen(each.dot) &&
+           each.amount < static_cast<long double>(now_ms);
+  };
+  std::erase_if(cell.deadlines, is_outlived);
+  std::erase_if(cell.changes, [&](const auto& each) {
+    if (!is_outlived(each.second)) return false;
+    cell.count(each.second, -1);
+    additions_.erase({each.first, name});
+    return touch(name), true;
+  });
+}
+
+// ---- Revivals.
+
+bool KeyHistory::is_renewed(const Edit& expiry, const Author& by, UnixMs now) const {
+  const UnixMs deadline = expiry.expired_at.value_or(kNoExpiry);
+  if (expiry.action == Edit::Action::remove_key) return renewals_.outlive(by, deadline, now);
+  const auto cell = cells_.find(expiry.cells[0].name);
+  return cell != cells_.end() && cell->second.renewals.outlive(by, deadline, now);
+}
+
+std::optional<KeyHistory::Dropped> KeyHistory::find_outlived(std::optional<Bytes> field,
+                                                             UnixMs now) const {
+  const auto cell = field ? cells_.find(*field) : cells_.end();
+  if (field && cell == cells_.end()) return std::nullopt;
+  const Renewals& renewals = field ? cell->second.renewals : renewals_;
+  for (const Dropped& each : field ? cell->second.dropped : dropped_)
+    if (renewals.outlive(each.by, each.deadline, now, each.by.site == site_)) return each;
+  return std::nullopt;
+}
+
+// The history of a list outlasts this one, and replicas have it too, so a copy of it is changed.
+void KeyHistory::recall(const Dropped& expiry, Bytes revival, Block& out) {
+  ListHistory copy;
+  if (list_ != nullptr) {
+    Packer packed;
+    list_->pack(packed);
+    Unpacker in(packed.bytes);
+    copy.unpack(in);
+  }
+  ListHistory* const list = std::exchange(list_, list_ != nullptr ? &copy : nullptr);
+  Seen seen = *expiry.by.had;
+  seen.add(expiry.by.dot);
+  // No writer has the number 0, so this author has seen none of the writes after the expiry.
+  const Author by{expiry.by.site,
+                  std::make_shared<const Seen>(std::move(seen)),
+                  {expiry.by.dot.time, 0, revival.size()}};
+  Writes writes(revival, database_, 0);
+  const Write& write = *writes.next();
+  Findings unused;
+  if (const Edit edit = read_edit(write, 1); edit.is_revival) take(write, edit, by, false, unused);
+  show(out, unused);
+  list_ = list;
+}
+
+// A site that has applied an expiry, and has not got the data back yet, may hold only what was
+// written afterwards. It can still write a revival, because it need not know that it lacks
+// anything.
+const KeyHistory::Revived& KeyHistory::best_revival(const Cell& cell) const {
+  const auto rank = [&](const Revived& revival) {
+    const auto is_known = [&](const Dot& dot) { return had_seen(revival.by, dot); };
+    const auto is_applied = [&](const Answers::value_type& expiry) {
+      return is_known(expiry.first) && std::ranges::none_of(expiry.second.dots(), is_known);
+    };
+    Time lacks_since = UINT64_MAX;
+    for (const Answers* const answers : {&answers_, &cell.answers})
+      if (const auto first = std::ranges::find_if(*answers, is_applied); first != answers->end())
+        lacks_since = std::min(lacks_since, first->first.time);
+    return std::pair(lacks_since, revival.by.dot);
+  };
+  return *std::ranges::max_element(cell.revivals, {}, rank);
+}
+
+// The commands of a revival lie within its write, so each has a dot of its own.
+void KeyHistory::take_revival(const Write& write, const Edit& edit, const Author& by,
+                              bool applies) {
+  const Revival revival = Revival::of(write).value_or(Revival());
+  const Position begin = by.dot.position - std::min<Position>(by.dot.position, write.raw.size());
+  Writes writes(revival.commands, database_, begin);
+  if (edit.type == Type::list) {
+    std::vector<Bytes> elements;
+    while (const Write* const each = writes.next())
+      if (each->name == short_name("rpush") && each->words.size() > 2)
+        elements.insert(elements.end(), each->words.begin() + 2, each->words.end());
+    if (is_new_to_list_) list_->revive(by, revival.expiry, elements, replacements_);
+  }
+  const bool is_of_key = edit.action == Edit::Action::deadline;
+  (is_of_key ? answers_ : cells_[edit.cells[0].name].answers)[revival.expiry].add(by.dot);
+  std::erase_if(is_of_key ? dropped_ : cells_[edit.cells[0].name].dropped,
+                [&](const Dropped& each) { return each.by.dot == revival.expiry; });
+  ++lapses_;
+  if (is_of_key)
+    for (const Bytes name : revived_)
+      if (cells_[name].revivals.size() > 1) touch(name);
+  if (!applies || !by.has_seen(client_removals_)) return;
+  revivals_.push_back({{by.dot.time, by.dot.writer, begin + 1}, by.dot, is_of_key});
+  if (!is_of_key) cells_[edit.cells[0].name].renewals.set_deadline(by, edit.field_deadline());
+  if (edit.type == Type::stream && stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
+  while (const Write* const each = writes.next()) {
+    const std::size_t word = each->keys().first;
+    const Edit part = word != 0 && !each->note ? read_edit(*each, word) : Edit();
+    if (part.type != edit.type || part.key != key_) continue;
+    if (edit.type != Type::stream) {
+      revive_cells(*each, part, by);
+      continue;
+    }
+    ++stream_cells_;
+    const Author of_part{by.site, by.had, {by.dot.time, by.dot.writer, each->position}};
+    stream_->revive(*each, part, of_part, is_shown_);
+  }
+}
+
+void KeyHistory::revive_cells(const Write& write, const Edit& edit, const Author& by) {
+  for (const Edit::Cell& given : edit.cells) {
+    if (edit.action != Edit::Action::put && edit.change != Change::field_deadline) return;
+    Cell& cell = cells_[given.name];
+    if (!by.has_seen(cell.client_resets)) continue;
+    if (edit.action != Edit::Action::put) {
+      if (!cell.revivals.empty() && cell.revivals.back().by.dot == by.dot)
+        cell.revivals.back().deadline = write.raw;
+      continue;
+    }
+    std::erase_if(cell.revivals, [&](const Revived& each) { return by.has_seen(each.by.dot); });
+    cell.revivals.push_back({by, given.value});
+    cell.repaired = {};
+    revived_.insert(given.name);
+    touch(given.name);
+  }
+}
+
+void KeyHistory::end_revivals(const Edit& removal, const Author& by) {
+  if (removal.is_by_client()) client_removals_.add(by.dot);
+  note_expiry(removal, by, dropped_);
+  const auto is_ended = [&](const Standing& each) {
+    return removal.is_by_client() || by.has_seen(each.last);
+  };
+  std::vector<Standing> ended;
+  std::ranges::copy_if(revivals_, std::back_inserter(ended), is_ended);
+  if (ended.empty()) return;
+  std::erase_if(revivals_, is_ended);
+  std::erase_if(revived_, [&](Bytes name) {
+    std::vector<Revived>& revivals = cells_[name].revivals;
+    if (std::erase_if(revivals, [&](const Revived& each) {
+          return removal.is_by_client() || by.has_seen(each.by.dot);
+        }) > 0)
+      touch(name);
+    return revivals.empty();
+  });
+  const auto is_part = [&](const Dot& dot) {
+    return std::ranges::any_of(ended, [&](const Standing& each) {
+      return dot.writer == each.last.writer && dot >= each.first && dot <= each.last;
+    });
+  };
+  if (stream_ != nullptr) stream_->remove_if(is_part, is_shown_);
+}
+
+void KeyHistory::end_revivals(Bytes name, const Edit& removal, const Author& by) {
+  Cell& cell = cells_[name];
+  if (removal.is_by_client()) cell.client_resets.add(by.dot);
+  note_expiry(removal, by, cell.dropped);
+  std::erase_if(cell.revivals, [&](const Revived& each) {
+    return removal.is_by_client() || by.has_seen(each.by.dot);
+  });
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,26 @@
+// How the log shows that a write begins a lifetime, or is a revival (expiry.h).
+//
+// Threads   None; pure functions.
+#pragma once
+
+#include "protocols/active/journal/section.h"
+
+namespace banyan::active {
+
+// A write that creates a key, or an increment that creates a field, is logged with its name in
+// capitals except for one small letter. Like every server, a site ignores the case when it runs it.
+enum class Beginning : std::uint8_t { none, key, field };
+std::string marked_name(Bytes name, Beginning beginning);
+Beginning beginning_in(Bytes name);
+
+struct Revival {
+  Dot expiry;      // the expiry that it answers
+  Bytes commands;  // these create the key or field
+
+  std::string note() const;  // the argument of the PING that precedes its command
+  static std::optional<Revival> of(const Write& write);
+  // Returns false if no write of the section can be a revival.
+  static bool may_be_in(const Section& section);
+};
+
+}  // namespace banyan::active
