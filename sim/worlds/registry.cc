@@ -1,6 +1,7 @@
 #include "sim/worlds/registry.h"
 
 #include "sim/worlds/active/active_world.h"
+#include "sim/worlds/active/expiry_world.h"
 #include "sim/worlds/active/rejoin_world.h"
 #include "sim/worlds/clients/client_world.h"
 #include "sim/worlds/clients/dashboard_world.h"
@@ -54,6 +55,12 @@ constexpr WorldSpec kWorlds[] = {
      .summary = "a server on a disk that fails and forgets: what it promised is there again",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {
        TRY_DO(run_disk_world(seed, trace));
+       return {};
+     }},
+    {.name = "expiry",
+     .summary = "active sites keep what one of them has renewed, and nothing else that has expired",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_expiry_world(seed, trace));
        return {};
      }},
     {.name = "histories",

@@ -106,8 +106,7 @@ Result<> RejoinLedger::check(server::Server& server, Bytes dropped, bool may_for
   for (const std::string& mark : all) {
     const std::string name =
         mark.starts_with("renewed") && !orphans_.contains(mark) ? "session" + mark.substr(7) : "";
-    if (!name.empty() && !may_forget && marks_in(server, name).empty() &&
-        marks_in(dropped, name).empty())
+    if (!name.empty() && marks_in(server, name).empty() && marks_in(dropped, name).empty())
       return wrong(name, "is gone after", mark);
   }
   const Marks sum = marks_in(server, "sum");
