@@ -80,20 +80,6 @@ def test_a_key_may_expire_only_if_a_renewal_was_late(nodes: Nodes):
     assert late.lost(Marks("c"), Allowance())
 
 
-def test_a_loss_names_the_site_that_wrote_to_a_key_which_only_others_had_renewed(nodes: Nodes):
-    account = account_with("renewed-expiry", *((mark, at, ACKNOWLEDGED)
-                                               for at, mark in enumerate("abcdef")))
-    for write, site in zip(account.writes, "ams fra fra fra fra ams".split()):
-        write.client = f"commands client in {site}"
-    assert account.lost(Marks("bcdef"), Allowance()).endswith("in ams renewed it too late")
-    for write in account.writes[::2]:
-        write.client = "commands client in ams"
-    account.writes[5].client = "commands client in fra"
-    for number, write in enumerate(account.writes):
-        write.began, write.ended = number / 2, number / 2 + 0.1
-    assert account.lost(Marks("bcdef"), Allowance()).endswith("commands client in ams")
-
-
 def test_the_plans_of_a_seed_are_valid_and_cover_every_pair(nodes: Nodes):
     draw = Draw(1, allowed_rows([]))
     assert {row for pair in draw.possible for row in pair} == \

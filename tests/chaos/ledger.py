@@ -75,14 +75,6 @@ class Account:
             renewed = max(renewed, write.began)
         return since
 
-    def sites_that_paused(self, binding: list[Write]) -> list[str]:
-        """The sites whose own clients did not renew the key in time, and then wrote to it."""
-        by_site: dict[str, list[Write]] = {}
-        for write in binding:
-            by_site.setdefault(write.client.rpartition(" in ")[2], []).append(write)
-        return sorted(site for site, writes in by_site.items()
-                      if self.alive_since(writes) > -float("inf"))
-
     def lost(self, found: Marks, allowance: Allowance) -> str:
         """Describes the acknowledged writes that are missing; empty if there are none."""
         if allowance.is_all_lost or self.data.is_renewed and allowance.has_wrong_clock or \
@@ -98,11 +90,9 @@ class Account:
             return self.lost_beyond_bound(found, allowance)
         old = (kept - found).total()
         clients = sorted({write.client for write in binding if write.mark in missing})
-        paused = self.sites_that_paused(binding) if self.data.is_renewed else []
         return (f"{self.key} lacks {missing.total()} acknowledged writes ({some(missing)}); "
                 f"{old} of them were on all copies before this round" +
-                (f"; written by {', '.join(clients)}" if clients else "") +
-                (f"; the clients in {', '.join(paused)} renewed it too late" if paused else ""))
+                (f"; written by {', '.join(clients)}" if clients else ""))
 
     def lost_beyond_bound(self, found: Marks, allowance: Allowance) -> str:
         """The same for primary-max-lag. A loss has a time only if its mark is unique."""
