@@ -76,6 +76,19 @@ def test_a_site_that_restarts_during_an_outage_still_frees_expired_keys(nodes: N
     wait_until(lambda: fra.call("DBSIZE") == 0, "the key is deleted", 30)
 
 
+def test_a_site_that_catches_up_leaves_expired_data_to_the_site_that_wrote_them(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = cut_and_renew(sites)
+    fields = [("HSETEX", f"cache{n % 10}", "PX", 100, "FIELDS", 1, n, "x" * 1000)
+              for n in range(20_000)]
+    fra.client().pipeline(fields)
+    wait_until(lambda: fra.call("DBSIZE") == 0, "the fields are deleted", 60)
+    sites.mend()
+    sites.wait_equal()
+    assert int(ams.info()["expired_subkeys"]) == 0
+    assert fra.call("DBSIZE") == len(KEYS)
+
+
 def test_expired_data_that_no_other_site_had_stay_away(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes

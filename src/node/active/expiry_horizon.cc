@@ -2,16 +2,19 @@
 
 namespace banyan::node {
 
-// The clock of a site need only advance, because it may differ from ours.
+// The clock of a site need only advance, because it may differ from ours. While the writes of an
+// outage arrive, much of their data has expired, and its renewals and expiries are on their way.
 bool ExpiryHorizon::is_away(SitePeer& peer, std::int64_t lag_ms) {
   constexpr Duration kPatience = 1s;
   const Instant now = context_.now();
   const active::Time time = context_.data.site().time_at(context_.data.now());
   Heard& heard = heard_.try_emplace(peer.name(), Heard{0, now, time}).first->second;
   const bool has_advanced = peer.clock() > heard.clock;
+  const bool is_arriving = peer.state() == SiteLink::State::catching_up;
   heard.clock = peer.clock();
-  if (has_advanced && std::chrono::milliseconds(lag_ms) < kPatience) heard.at = now;
-  if (has_advanced) heard.time = time;
+  if (is_arriving || (has_advanced && std::chrono::milliseconds(lag_ms) < kPatience))
+    heard.at = now;
+  if (is_arriving || has_advanced) heard.time = time;
   if (peer.state() > SiteLink::State::down && now - heard.at <= kPatience) return false;
   absence_.sites.push_back(peer.name());
   absence_.since = std::max(absence_.since, heard.time + (kPatience / 1ms) * active::kTimePerMs);

@@ -91,6 +91,9 @@ constexpr ExpiryStory kExpiryStories[] = {
     {"DEL k", "b INCRBY k 100; PEXPIRE k 50 | +200 | a INCR k | b<a", "1"},
     {"HSET k f 1; HPEXPIRE k 20 FIELDS 1 f",
      "a PERSIST k; HPEXPIRE k 40 FIELDS 1 f | +60 | b HSET k f 2", "f=2"},
+    {"HSET k f 8; HPEXPIRE k 20 FIELDS 1 f; HSET k g 1",
+     "a PERSIST k; HPEXPIRE k 90 FIELDS 1 f | +30 | b! | a<b | +100 | b HINCRBY k f 1 | a!",
+     "f=1 g=1"},
     // Both have created the key, and only one knows of the other's data.
     {"DEL k", "a SADD k x | b SADD k y; PEXPIRE k 50 | a<b | a PEXPIRE k 900 | +200 | b!", "x y"},
 };

@@ -59,8 +59,9 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
 
 // The figures include the nodes of the containers, and err on the high side.
 std::size_t KeyHistory::memory_bytes() const {
-  return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + lapses_ * 160 +
-         stream_cells_ * 400 + (stream_ != nullptr ? 2048 : 0) +
+  return cells_.size() * (sizeof(Cell) + (type_ == Type::hash ? 800 : 400)) +
+         additions_.size() * 320 + lapses_ * 160 + stream_cells_ * 400 +
+         (stream_ != nullptr ? 2048 : 0) +
          (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
           replacements_.size()) *
              100;

@@ -138,7 +138,11 @@ void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   if (!cell.revivals.empty()) {
     const Revived& best = best_revival(cell);
     out.run(database_, put_command(*type_, key_, {name, best.text}));
-    if (!best.deadline.empty()) (void)run_change(best.deadline, name, out, found);
+    Writes given(best.deadline, database_, 0);
+    if (const Write* const write = given.next();
+        write != nullptr &&
+        !outlive(cell.beginnings, best.by, read_edit(*write, 1).field_deadline()))
+      (void)run_change(best.deadline, name, out, found);
     return replay(name, &best.by, out, found);
   }
   if (!cell.values.empty())

@@ -39,6 +39,7 @@ void KeyHistory::begin_field(Bytes name, const Author& by) {
   Cell& cell = cells_[name];
   cell.renewals.begin(by);
   cell.beginnings.add(by.dot);
+  if (!cell.revivals.empty()) touch(name);
   if (cell.count(Change::field_deadline) == 0) return;
   const Time now_ms = by.dot.time / kTimePerMs;
   const auto is_outlived = [&](const Changed& each) {

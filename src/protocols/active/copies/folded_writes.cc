@@ -5,6 +5,7 @@
 
 #include "base/number.h"
 #include "base/size.h"
+#include "resp/expiry_note.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -39,6 +40,13 @@ std::string sum_command(const Write& first, long double sum) {
   resp::append_command(command, add_command(edit.type, edit.key, {edit.cells[0].name, amount},
                                             edit.change == Change::real_sum));
   return command;
+}
+
+bool ends_key(const ReplayedKey::Step& step, Bytes command) {
+  if (step.word == 0 || !command.contains(resp::kExpiryNotePrefix)) return false;
+  Writes writes(command, 0, 0);
+  const Edit edit = read_edit(*writes.next(), step.word);
+  return edit.removes_key() && edit.expired_at;
 }
 
 // What a write has removed from a list, according to its Note::list.
@@ -89,8 +97,18 @@ std::optional<Popped> read_popped(const Write& write) {
 bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, bool may_fold) {
   if (step.dot < removed_) return true;
   // If they have renewed the key, the writes before its expiry count too (renewed_key.h).
-  if (edit.removes_key() && edit.expired_at && has_rivals_)
-    return keep_closed(step), step.dot >= combined_;
+  // Otherwise only the first lifetime matters, which they may have renewed without a trace.
+  if (edit.removes_key() && edit.expired_at) {
+    const auto ends = [](const Kept& each) { return ends_key(each.step, each.command); };
+    auto last =
+        has_rivals_ ? kept_.rend() : std::ranges::find_if(kept_.rbegin(), kept_.rend(), ends);
+    if (last == kept_.rend()) return keep_closed(step), step.dot >= combined_;
+    if (std::next(last) != kept_.rend() && ends(*std::next(last))) ++last;
+    std::list<Kept> first;
+    first.splice(first.end(), kept_, kept_.begin(), last.base());
+    const bool is_removed = remove_key(step);
+    return kept_.splice(kept_.begin(), first), is_removed;
+  }
   if (edit.removes_key()) return remove_key(step);
   // The puts of several writers must keep their order.
   if (std::exchange(writer_, step.origin.writer) != step.origin.writer && !kept_.empty())

@@ -21,7 +21,8 @@ class KeyReplay {
   bool run() {
     if (const auto renewal = find_lost_renewal(key_, entry(), data_.now()))
       return restore(*renewal);
-    drop_outlived_expiries(key_, entry(), data_.now());
+    ends_by_ours_ = ends_by_our_deadline(key_, entry());
+    if (!ends_by_ours_) drop_outlived_expiries(key_, entry(), data_.now());
     drop_expired_fields(key_, entry(), data_.now());
     const LostFields lost = find_lost_fields(key_, entry(), data_.now());
     loses_ours_ = lost.has_conflict;
@@ -145,7 +146,7 @@ class KeyReplay {
   // A removal that does not name its data must not remove what only they have.
   bool is_applied(const Step& removal) {
     const Edit edit = Parsed(removal).edit;
-    if (edit.is_expiry) return has_expired(edit, removal);
+    if (edit.is_expiry) return ends_by_ours_ || has_expired(edit, removal);
     return edit.replaces || edit.whole != 0 || key_.untraced_until == 0 ||
            (!key_.is_foreign && removal.word != 0);
   }
@@ -170,7 +171,8 @@ class KeyReplay {
 
   void remove_key(const Step& step) {
     const Edit edit = Parsed(step).edit;
-    loses_theirs_ = key_.untraced_until != 0 && !edit.is_expiry && entry() != nullptr &&
+    loses_theirs_ = key_.untraced_until != 0 && (!edit.is_expiry || ends_by_ours_) &&
+                    entry() != nullptr &&
                     (step.dot.time < key_.untraced_until || edit.replaces || edit.whole != 0 ||
                      !entry()->is_string());
     if (edit.is_expiry) return expire({name_});
@@ -397,6 +399,7 @@ class KeyReplay {
   std::vector<Step>& steps_ = key_.ours;
   std::optional<Step> removal_;
   std::optional<UnixMs> their_deadline_;  // nullopt if they lack the key
+  bool ends_by_ours_ = false;             // see ends_by_our_deadline()
   bool loses_ours_ = false, loses_theirs_ = false;
   UnixMs carried_deadline_ = kNoExpiry;
   bool is_after_emptying_ = false;

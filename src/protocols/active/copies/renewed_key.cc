@@ -34,8 +34,28 @@ bool has_begun_anew(const ReplayedKey& key) { return key.their_times(Traces::kBe
 
 }  // namespace
 
+bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
+  const auto has_deadline = [](const Step& step) { return edit_of(step).deadline.has_value(); };
+  if (entry == nullptr || !key.is_contested() || key.is_foreign || key.has_trimmed_rival ||
+      key.has_concurrent_limit || has_begun_anew(key) ||
+      std::ranges::any_of(key.theirs, has_deadline))
+    return false;
+  bool is_shared = true, is_deleted = false;
+  std::optional<UnixMs> ours;
+  for (const Step& step : key.ours) {
+    const Edit edit = edit_of(step);
+    if (edit.removes_key() && edit.expired_at)
+      return is_deleted || (is_shared && edit.expired_at == ours);
+    is_deleted = is_deleted || (edit.removes_key() && edit.is_by_client());
+    is_shared = is_shared && !edit.begins_key;
+    if (edit.deadline) ours = edit.deadline;
+  }
+  return false;
+}
+
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now) {
-  if (entry == nullptr || entry->is_expired(now) || key.their_time == 0 || has_begun_anew(key) ||
+  if (entry == nullptr || entry->is_expired(now) ||
+      (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) ||
       std::ranges::any_of(key.theirs, is_deletion))
     return;
   std::erase_if(key.ours, [&](const Step& step) {
@@ -138,9 +158,7 @@ LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, U
   for (const Step& step : key.ours)
     if (const Edit edit = edit_of(step); edit.change == Change::field_deadline)
       for (const Edit::Cell& cell : edit.cells) renewed.insert(cell.name);
-  if (renewed.empty() || !key.exists || key.untraced_until != 0 ||
-      std::ranges::any_of(key.theirs, is_deletion))
-    return {};
+  if (renewed.empty() || !key.exists || std::ranges::any_of(key.theirs, is_deletion)) return {};
   for (const Step& step : key.theirs) {
     const Edit edit = edit_of(step);
     if (edit.action != Edit::Action::remove && edit.action != Edit::Action::put) continue;
@@ -161,6 +179,11 @@ LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, U
         // If their writes have left the journal, an expiry may have been among them.
         lost.has_conflict = lost.has_conflict || expired.contains(cell.name) ||
                             (key.has_trimmed_rival && key.their_times(cell.name).change != 0);
+        continue;
+      }
+      // They have no record that tells an expiry from a deletion.
+      if (key.untraced_until != 0) {
+        lost.has_conflict = true;
         continue;
       }
       const Command words =

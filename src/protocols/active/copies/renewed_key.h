@@ -8,6 +8,9 @@
 
 namespace banyan::active {
 
+// Returns true if we have deleted their data, or have given them the deadline that our first expiry
+// names, and nothing shows that they have set a later one meanwhile.
+bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry);
 // Removes those of our expiries that they have outlived, so that our earlier writes count too.
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now);
 

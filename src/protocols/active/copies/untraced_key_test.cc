@@ -47,7 +47,7 @@ void expect_copy(TestSites& sites, std::size_t copier, std::size_t source) {
 
 // `outcome` is the value of k, and then what was set aside.
 struct UntracedStory {
-  Bytes before, theirs, ours, ours_in_journal, outcome;
+  Bytes before{}, theirs{}, ours{}, ours_in_journal{}, outcome;
 };
 
 void expect_outcome(TestSites& sites, std::size_t copier, const UntracedStory& story) {
@@ -92,6 +92,39 @@ TEST(Untraced, an_old_backup_brings_nothing_back_and_later_writes_are_kept) {
       if (story.ours_in_journal == "FLUSHDB") rest.ours_in_journal = "";
       expect_outcome(sites, rebuilt, rest);
     }
+}
+
+// Site 1 has forgotten site 0, in which the key expires after each series of writes.
+TEST(Untraced, an_expiry_counts_if_the_site_that_copies_has_set_its_deadline) {
+  const UntracedStory stories[] = {
+      {"SET k 1", "", "PEXPIRE k 5", "", ""},
+      {"SET k 1", "", "PEXPIRE k 5", "INCR k; PEXPIRE k 5", ""},
+      {"SADD k a", "", "DEL k; SADD k b; PEXPIRE k 5", "SADD k c; PEXPIRE k 5", "[a]"},
+      {"SET k 1 PX 50", "PERSIST k", "", "", "1"}};
+  TestSites sites(2, true);
+  for (const UntracedStory& story : stories) {
+    for (TestSite& site : sites) site.start();
+    write_to(sites, 0, story.before);
+    ASSERT_TRUE(sites.settle());
+    write_apart(sites, 1, "SET other 1; " + std::string(story.theirs));
+    for (const Bytes writes : {story.ours, story.ours_in_journal, story.ours_in_journal}) {
+      write_to(sites, 0, writes);
+      sites.advance(100);
+      sites[0].expire();
+    }
+    expect_outcome(sites, 0, {story.before, story.theirs, story.ours, "", story.outcome});
+  }
+}
+
+TEST(Untraced, a_renewed_field_that_the_other_site_lacks_is_set_aside) {
+  TestSites sites(2, true);
+  write_to(sites, 0, "HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f");
+  ASSERT_TRUE(sites.settle());
+  write_to(sites, 0, "HPERSIST k FIELDS 1 f");
+  sites.advance(100);
+  sites[1].expire();
+  write_apart(sites, 1, "SET other 1");
+  expect_outcome(sites, 0, {.outcome = "g=2[g=2 f=1]"});
 }
 
 TEST(Untraced, sites_that_forgot_each_other_keep_what_only_one_has) {
