@@ -10,6 +10,7 @@
 // Threads      None.
 #pragma once
 
+#include <deque>
 #include <list>
 #include <unordered_map>
 
