@@ -104,6 +104,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   Writes writes(section);
   Write previous;  // has only its place in the section
   while (const Write* const write = writes.next()) {
+    run.out = out;
     if (!previous.raw.empty() && expired_before(*write, run)) {
       journal_.cut_last(previous);
       break;
