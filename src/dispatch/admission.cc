@@ -141,6 +141,17 @@ bool waits_for_replicas(const Policy& policy, const Session& session, const Comm
 
 bool names_primary(const Error& refusal) { return refusal.describe().starts_with("REDIRECT "); }
 
+// A client that understands READONLY has left before its connection is a second old. Closing the
+// connection sooner would leave it in doubt about the rest of its pipeline.
+bool is_misdirected(const Policy& policy, const Session& session, const Error& refusal,
+                    Instant now) {
+  constexpr Duration kLongestMisdirection = 60s, kTimeToLeave = 1s;
+  return refusal.code() == Errc::read_only && session.is_client() &&
+         session.created >= policy.dismissed_clients_at &&
+         session.created - policy.dismissed_clients_at < kLongestMisdirection &&
+         now - session.created >= kTimeToLeave;
+}
+
 bool awaits_new_primary(const Policy& policy, const Session& session, const CommandSpec& spec) {
   const ClientState* state = find_state(session);
   if (!policy.hands_over || !policy.is_replica || state == nullptr || !state->follows_redirects)

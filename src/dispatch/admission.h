@@ -62,6 +62,12 @@ constexpr bool may_show_data(commands::Flag flags) {
 // Whether this refusal sends a client that follows redirections to the primary.
 bool names_primary(const Error& refusal);
 
+// Whether the connection must end after this refusal, so that its client looks for the primary
+// again. A load balancer or a name can still lead to the old primary when the Sentinels disconnect
+// its clients. Those that come back to it would otherwise get READONLY for good.
+bool is_misdirected(const Policy& policy, const commands::Session& session, const Error& refusal,
+                    Instant now);
+
 // During FAILOVER a client that follows redirections waits until the target has taken over. Before
 // that, the target would send it back.
 bool awaits_new_primary(const Policy& policy, const commands::Session& session,

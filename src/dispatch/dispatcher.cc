@@ -242,6 +242,8 @@ void Dispatcher::reject(Session& session, const Request& request, const Error& e
     unwatch(*state);
     holds_.release(hold);
   }
+  session.close_after_reply |=
+      is_misdirected(shared_.policy, session, error, host_.host_loop().now());
   // A client that is redirected must see where to go.
   const bool redirects = judge_.take_redirected() || names_primary(error);
   const Error answer = ends_transaction && !redirects ? execabort(error) : error;

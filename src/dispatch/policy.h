@@ -84,6 +84,9 @@ struct Policy {
   std::vector<Home> other_homes = {};
   bool site_lags = false;  // another site exceeds active-max-lag
   SiteWait site_wait = {};
+  // When this node, as a replica, last disconnected all its clients, as Sentinels make it do after
+  // a failover. See is_misdirected() in admission.h.
+  Instant dismissed_clients_at = Instant::max();
 
   bool restricted = false;
   WriteLease lease = {};

@@ -383,6 +383,8 @@ Result<> Scripts::run_command(std::span<const Bytes> words, resp::Protocol proto
   if (Result<> admitted = admit_command(found, words); !admitted) {
     if (found.spec != nullptr) ++runner_.stats().by_command[found.id].rejected;
     runner_.count_error(admitted.error());
+    session.close_after_reply |=
+        is_misdirected(shared_.policy, session, admitted.error(), host_.host_loop().now());
     return admitted;
   }
   const CommandSpec& spec = *found.spec;
