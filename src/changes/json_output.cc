@@ -46,6 +46,16 @@ std::optional<Bytes> first_key(const Change& change) {
   return first;
 }
 
+// Published messages change no data, so they share one subject and do not pile up.
+std::string subject_of(const Change& change) {
+  const auto publishes = [](const Command& command) {
+    return equals_ignoring_case(command.words[0], "publish") ||
+           equals_ignoring_case(command.words[0], "spublish");
+  };
+  if (std::ranges::all_of(change.commands, publishes)) return LineSubjects::of_other("publish", "");
+  return LineSubjects::of_other("command", json::write(json::list(change.commands, write_command)));
+}
+
 // Calls `write` with the members that precede those of a key.
 void with_origin(Bytes shard, std::optional<std::int64_t> offset, const auto& write) {
   if (shard.empty()) return offset ? write({{"offset", *offset}}) : write({});
@@ -114,13 +124,13 @@ void JsonOutput::start(Found found) {
 // ---- Adding lines.
 
 void JsonOutput::write_beginning(const Part& part) {
-  if (part.shard.empty()) return write_line(json::object({{"snapshot", "begin"}}));
+  if (part.shard.empty()) return write_general("begin", json::object({{"snapshot", "begin"}}));
   const auto write_run = [](json::Writer& out, const SlotRuns::value_type& run) {
     out.array({run.first, run.second});
   };
-  write_line(json::object({{"shard", part.shard},
-                           {"snapshot", "begin"},
-                           {"slots", json::list(runs_of(part.slots), write_run)}}));
+  write_general("begin", json::object({{"shard", part.shard},
+                                       {"snapshot", "begin"},
+                                       {"slots", json::list(runs_of(part.slots), write_run)}}));
 }
 
 void JsonOutput::begin_snapshot(const Part& part, Bytes) {
@@ -140,27 +150,30 @@ void JsonOutput::add_key(Bytes shard, std::int64_t database, const persist::RdbK
       write_key(out, first, static_cast<std::uint64_t>(database), key, **entry);
     });
   };
-  write_line(line, key.key);
+  write_key_line(line, database, key.key, false);
 }
 
 void JsonOutput::add_function(Bytes code) {
-  write_line(json::object({{"library", json::bytes(code)}}));
+  write_general("library", json::object({{"library", json::bytes(code)}}));
 }
 
 void JsonOutput::end_snapshot(Bytes shard, const StreamPosition& at) {
   if (shard.empty())
-    return write_line(json::object({{"snapshot", "end"}, {"offset", at.at.offset}}));
-  write_line(json::object({{"shard", shard}, {"snapshot", "end"}, {"offset", at.at.offset}}));
+    return write_ending(shard, json::object({{"snapshot", "end"}, {"offset", at.at.offset}}));
+  write_ending(shard,
+               json::object({{"shard", shard}, {"snapshot", "end"}, {"offset", at.at.offset}}));
 }
 
 void JsonOutput::add(Bytes shard, const Change& change) {
-  write_line([&](json::Writer& out) { write_change(out, shard, change); },
-             writer_->wants_keys() ? first_key(change) : std::nullopt);
+  json::append(lines_.text, [&](json::Writer& out) { write_change(out, shard, change); });
+  end_line(writer_->wants_keys() ? first_key(change) : std::nullopt,
+           writer_->subjects() != nullptr ? subject_of(change) : "");
 }
 
 void JsonOutput::add_value(Bytes shard, const Key& key, const Held& held,
                            std::optional<std::int64_t> offset) {
-  write_line([&](json::Writer& out) { write_value(out, shard, key, held, offset); }, key.key);
+  write_key_line([&](json::Writer& out) { write_value(out, shard, key, held, offset); },
+                 key.database, key.key, held.dump.empty());
 }
 
 // A consumer of a single shard receives that shard's FLUSHALL, and other slots do not concern it,
@@ -168,20 +181,38 @@ void JsonOutput::add_value(Bytes shard, const Key& key, const Held& held,
 void JsonOutput::doubt(const Part& part, bool) {
   if (part.shard.empty()) return;
   write_beginning(part);
-  write_line(json::object({{"shard", part.shard}, {"snapshot", "end"}}));
+  write_ending(part.shard, json::object({{"shard", part.shard}, {"snapshot", "end"}}));
   owner_.on_discarded(part.slots);
 }
 
-void JsonOutput::write_line(const json::Item& line, std::optional<Bytes> key) {
+void JsonOutput::write_ending(Bytes shard, const json::Item& line) {
   json::append(lines_.text, line);
-  end_line(key);
+  end_line(std::nullopt, LineSubjects::of_other("end", shard));
 }
 
-void JsonOutput::end_line(std::optional<Bytes> key) {
+void JsonOutput::write_general(Bytes kind, const json::Item& line) {
+  const std::size_t begin = lines_.text.size();
+  json::append(lines_.text, line);
+  end_line(std::nullopt, LineSubjects::of_other(kind, Bytes(lines_.text).substr(begin)));
+}
+
+void JsonOutput::write_key_line(const json::Item& line, std::int64_t database, Bytes key,
+                                bool is_deletion) {
+  json::append(lines_.text, line);
+  const LineSubjects* const subjects = writer_->subjects();
+  end_line(key, subjects != nullptr ? subjects->of_key(database, key) : "", is_deletion);
+}
+
+void JsonOutput::end_line(std::optional<Bytes> key, Bytes subject, bool is_deletion) {
   lines_.text += '\n';
   if (!writer_->wants_keys()) return;
   lines_.keys += key.value_or(Bytes());
-  lines_.ends.push_back({lines_.text.size(), lines_.keys.size(), key && key->empty()});
+  lines_.subjects += subject;
+  lines_.ends.push_back({.line = lines_.text.size(),
+                         .key = lines_.keys.size(),
+                         .subject = lines_.subjects.size(),
+                         .has_empty_key = key && key->empty(),
+                         .is_deletion = is_deletion});
 }
 
 // ---- Writing.

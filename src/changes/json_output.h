@@ -61,9 +61,12 @@ class JsonOutput final : public Output {
   };
 
   void write_beginning(const Part& part);
+  void write_ending(Bytes shard, const json::Item& line);
+  // Writes a line that concerns all keys, and that has no offset.
+  void write_general(Bytes kind, const json::Item& line);
+  void write_key_line(const json::Item& line, std::int64_t database, Bytes key, bool is_deletion);
   // `key` is the key that the line is about, or nullopt if the line concerns all keys.
-  void write_line(const json::Item& line, std::optional<Bytes> key = {});
-  void end_line(std::optional<Bytes> key);
+  void end_line(std::optional<Bytes> key, Bytes subject, bool is_deletion = false);
   Result<> write(Batch& batch);
   Result<> note(const Progress& progress);
   void try_to_send(const std::shared_ptr<Batch>& batch, Done done);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "changes/line_subjects.h"
 
 namespace banyan::changes {
 
@@ -15,9 +16,11 @@ struct Lines {
   // The key that each line is about, if the writer wants keys. A line without a key concerns all
   // keys, so the Kafka writer sends it to every partition.
   std::string keys;
+  std::string subjects;  // of each line, if the writer wants them; see line_subjects.h
   struct End {
-    std::size_t line, key;
+    std::size_t line = 0, key = 0, subject = 0;
     bool has_empty_key = false;  // distinguishes the key "" from a line without a key
+    bool is_deletion = false;    // it says that its key does not exist
   };
   std::vector<End> ends;
 };
@@ -34,6 +37,8 @@ class LineWriter {
   // read them.
   virtual Result<> sync() = 0;
   virtual bool wants_keys() const { return false; }
+  // Returns null unless the writer wants subjects.
+  virtual const LineSubjects* subjects() const { return nullptr; }
   // Returns true if a retry after an error can succeed.
   virtual bool may_recover() const = 0;
   virtual std::string name() const = 0;

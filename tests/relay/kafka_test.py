@@ -150,3 +150,71 @@ test_a_value_too_large_for_the_client_holds_back_what_follows.limit_s = 200
 test_a_value_too_large_for_the_brokers_arrives_when_they_take_it.limit_s = 200
 test_a_key_has_one_partition_and_other_lines_reach_all.limit_s = 200
 test_absent_brokers_are_reported_with_the_reason.limit_s = 200
+
+
+def compacted(messages: list[tuple[bytes | None, bytes]]) -> list[bytes]:
+    """What a broker keeps: the last message for each key, unless that is a tombstone."""
+    last = {key: number for number, (key, _) in enumerate(messages)}
+    assert None not in last, "a broker refuses a message without a key"
+    return [text for number, (key, text) in enumerate(messages) if last[key] == number and text]
+
+
+def replayed(texts: list[bytes]) -> dict[tuple[int, str], str]:
+    data: dict[tuple[int, str], str] = {}
+    for line in map(json.loads, texts):
+        verb = line.get("command", [""])[0].upper()
+        if line.get("snapshot") == "begin" or verb == "FLUSHALL":
+            data.clear()
+        elif verb == "FLUSHDB":
+            data = {name: value for name, value in data.items() if name[0] != line["db"]}
+        elif "key" in line:
+            data[line["db"], line["key"]] = line["value"]
+    return {name: value for name, value in data.items() if value is not None}
+
+
+def values_relay(nodes: Nodes, source: Node, brokers: Brokers, *options: str) -> Relay:
+    relay = relay_to(nodes, source, brokers)
+    relay.words += ("--values", *options)
+    return relay
+
+
+def test_compaction_loses_nothing_of_the_values(nodes: Nodes):
+    source = nodes.banyan(repl_diskless_sync_delay=0)
+    steps = [
+        [("SET", "flushed", 1), ("SELECT", 1), ("SET", "same", "one"), ("SELECT", 2),
+         ("SET", "same", "two"), ("SELECT", 3), ("SET", "same", "three")],
+        [("FLUSHDB",), ("SET", "deleted", 1), ("SET", "same", "zero"), ("SET", "", "empty")],
+        [("SELECT", 2), ("FLUSHDB",), ("SELECT", 0), ("DEL", "deleted"), ("PUBLISH", "same", 1),
+         ("SPUBLISH", "same", 2), ("SET", "banyan-line:db1:same", "lookalike")]]
+    expected = {(0, "same"): "zero", (0, ""): "empty", (0, "banyan-line:db1:same"): "lookalike",
+                (1, "same"): "one", (3, "same"): "three"}
+    source.call("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)")
+    with Brokers() as brokers:
+        brokers.create(TOPIC, 2)
+        for commands in steps:  # each with a new process
+            with values_relay(nodes, source, brokers, "--tombstones") as relay:
+                wait_for_delivery(nodes, source, relay)
+                with source.client() as client:
+                    client.pipeline(commands)
+                wait_for_delivery(nodes, source, relay)
+        kept = [compacted(brokers.partition(TOPIC, number)) for number in range(2)]
+    assert replayed(kept[0]) | replayed(kept[1]) == expected
+    assert not any(b"deleted" in text for texts in kept for text in texts)
+    assert all(any(b'"library"' in text for text in texts) for texts in kept)
+
+
+def test_a_topic_that_was_begun_without_subjects_keeps_its_keys(nodes: Nodes):
+    source = nodes.banyan(repl_diskless_sync_delay=0)
+    with Brokers() as brokers:
+        brokers.create(TOPIC)
+        with values_relay(nodes, source, brokers) as relay:
+            wait_for_delivery(nodes, source, relay)
+        (nodes.folder / "position.subjects").unlink()  # earlier versions have no such file
+        with values_relay(nodes, source, brokers) as relay, source.client() as client:
+            brokers.answer_producers(INVALID_RECORD)
+            client.pipeline([("SELECT", 1), ("SET", "key", 1)])
+            wait_for_delivery(nodes, source, relay)
+            assert "cleanup.policy=compact" in relay.log()
+        assert brokers.partition(TOPIC)[-1][0] == b"key"
+        with values_relay(nodes, source, brokers, "--tombstones") as relay:
+            assert relay.process.wait(20) == 1 and "begin again" in relay.log()

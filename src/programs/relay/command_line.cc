@@ -124,6 +124,10 @@ options::Section output_options(CommandLine& settings) {
                .value = "NAME=VALUE",
                .help = "Set a property of librdkafka. The option may be repeated.",
                .set = options::append(settings.kafka.properties)},
+              {.name = "--tombstones",
+               .help = "With --values and a Kafka topic, send a message without a payload for a "
+                       "deleted key, so that compaction removes the key from the topic.",
+               .set = options::assign(settings.kafka.sends_tombstones, true)},
           }};
 }
 
@@ -265,6 +269,12 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
                             "--target-sentinel"));
   if (settings.gives_values && settings.target)
     return fail("--values can be used only if the target is a file, a pipe or Kafka");
+  if (settings.gives_values && !settings.kafka.topic.empty()) {
+    const std::set<std::int64_t>& databases = settings.filter.databases;
+    settings.kafka.subjects = {.plain_database = databases.size() == 1 ? *databases.begin() : 0};
+  } else if (settings.kafka.sends_tombstones) {
+    return fail("--tombstones needs --values and a Kafka target");
+  }
   if (settings.verifies && !settings.target) return fail("--verify needs a server as its target");
   if (settings.name.empty()) return fail("--name must not be empty");
   return settings;

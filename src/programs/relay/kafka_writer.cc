@@ -12,13 +12,14 @@
 namespace banyan::relay {
 namespace {
 
-KafkaMessage message_at(const changes::Lines& lines, std::size_t index) {
-  const changes::Lines::End begin = index == 0 ? changes::Lines::End{0, 0} : lines.ends[index - 1];
-  const changes::Lines::End& end = lines.ends[index];
-  DCHECK(end.line > begin.line && lines.text[end.line - 1] == '\n');
-  const Bytes key = Bytes(lines.keys).substr(begin.key, end.key - begin.key);
-  return {.text = Bytes(lines.text).substr(begin.line, end.line - begin.line - 1),
-          .key = key.empty() && !end.has_empty_key ? std::nullopt : std::optional(key)};
+changes::Lines::End beginning_of(const changes::Lines& lines, std::size_t index) {
+  return index == 0 ? changes::Lines::End() : lines.ends[index - 1];
+}
+
+std::optional<Bytes> key_at(const changes::Lines& lines, std::size_t index) {
+  const changes::Lines::End begin = beginning_of(lines, index), end = lines.ends[index];
+  if (end.key == begin.key && !end.has_empty_key) return std::nullopt;
+  return Bytes(lines.keys).substr(begin.key, end.key - begin.key);
 }
 
 bool is_about_size(rd_kafka_resp_err_t error) {
@@ -107,13 +108,24 @@ Result<> KafkaWriter::write(const changes::Lines& lines) {
   return {};
 }
 
+KafkaMessage KafkaWriter::message_at(const changes::Lines& lines, std::size_t index) const {
+  const changes::Lines::End begin = beginning_of(lines, index), end = lines.ends[index];
+  DCHECK(end.line > begin.line && lines.text[end.line - 1] == '\n');
+  const bool is_tombstone = end.is_deletion && settings_.sends_tombstones;
+  return {.text = is_tombstone ? Bytes()
+                               : Bytes(lines.text).substr(begin.line, end.line - begin.line - 1),
+          .key = settings_.subjects
+                     ? Bytes(lines.subjects).substr(begin.subject, end.subject - begin.subject)
+                     : key_at(lines, index)};
+}
+
 void KafkaWriter::distribute(const changes::Lines& lines) {
   for (Partition& partition : partitions_) {
     partition.lines.clear();
     partition.arrived = 0;
   }
   for (std::size_t index = 0; index < lines.ends.size(); ++index) {
-    if (const std::optional<Bytes> key = message_at(lines, index).key) {
+    if (const std::optional<Bytes> key = key_at(lines, index)) {
       partitions_[producer_->partition_of(*key, partitions_.size())].lines.push_back(index);
     } else {
       for (Partition& partition : partitions_) partition.lines.push_back(index);
@@ -168,6 +180,11 @@ Result<> KafkaWriter::end_batch(Partition& partition, const changes::Lines& line
     partition.arrived += batch.messages;
     return {};
   }
+  if (batch.error == RD_KAFKA_RESP_ERR_INVALID_RECORD && !settings_.subjects)
+    return fail(Errc::io,
+                fmt::format("{}; a topic with cleanup.policy=compact needs a relay that has run "
+                            "with --values from its first snapshot on",
+                            library_->err2str(batch.error)));
   if (!is_about_size(batch.error)) return fail(Errc::io, library_->err2str(batch.error));
   if (batch.messages <= 1)
     return fail(Errc::io,

@@ -1,5 +1,6 @@
-// KafkaWriter: writes lines to a Kafka topic. Each line becomes a message whose key is the key that
-// the line is about. A line without a key goes to every partition.
+// KafkaWriter: writes lines to a Kafka topic. Each line becomes a message in the partition of the
+// key that the line is about. A line without a key goes to every partition. The key of a message is
+// that key, or the line's subject (KafkaSettings::subjects).
 //
 // Vocabulary   In a *round*, each partition is sent one batch (kafka_producer.h) of its next lines.
 // Invariants   A round begins only when all batches of the previous one have arrived or failed, so
@@ -22,6 +23,7 @@ namespace banyan::relay {
 // Only the files that implement the writer include the header of librdkafka.
 struct KafkaLibrary;
 class KafkaProducer;
+struct KafkaMessage;
 
 class KafkaWriter final : public changes::LineWriter {
  public:
@@ -32,6 +34,9 @@ class KafkaWriter final : public changes::LineWriter {
   Result<> write(const changes::Lines& lines) override;
   Result<> sync() override { return {}; }
   bool wants_keys() const override { return true; }
+  const changes::LineSubjects* subjects() const override {
+    return settings_.subjects ? &*settings_.subjects : nullptr;
+  }
   bool may_recover() const override { return true; }
   std::string name() const override { return "topic " + settings_.topic; }
 
@@ -40,6 +45,7 @@ class KafkaWriter final : public changes::LineWriter {
 
   Result<> make_producer();
   Result<> find_partitions();
+  KafkaMessage message_at(const changes::Lines& lines, std::size_t index) const;
   void distribute(const changes::Lines& lines);
   void begin_round(const changes::Lines& lines);
   Result<> end_round(const changes::Lines& lines);

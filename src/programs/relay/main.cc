@@ -3,6 +3,7 @@
 
 #include <cstdio>
 
+#include "base/text_file.h"
 #include "changes/json_output.h"
 #include "changes/redis_output.h"
 #include "changes/sources/sentinel_check.h"
@@ -61,8 +62,26 @@ int verify(const CommandLine& settings, banyan::Env& env) {
   return env.run();
 }
 
-int copy(const CommandLine& settings, banyan::Env& env) {
+// The consumers of a topic may rely on the keys of its messages, so a relay that continues from a
+// position keeps their form. An empty file beside the position says that they are subjects.
+banyan::Result<> keep_form_of_message_keys(banyan::Files& files, CommandLine& settings) {
+  if (!settings.kafka.subjects) return {};
+  const std::string mark = settings.position_file + ".subjects";
+  if (files.exists(mark)) return {};
+  if (!files.exists(settings.position_file)) return banyan::write_whole_file(files, mark, "");
+  settings.kafka.subjects.reset();
+  if (!settings.kafka.sends_tombstones) return {};
+  return banyan::fail(fmt::format(
+      "the messages so far do not suit compaction; to use --tombstones, remove {} and begin again",
+      settings.position_file));
+}
+
+int copy(CommandLine settings, banyan::Env& env) {
   using namespace banyan;
+  if (const Result<> kept = keep_form_of_message_keys(env.files(), settings); !kept) {
+    say(kept.error().describe());
+    return 1;
+  }
   relay::Relay relay(
       env, settings, [&](changes::OutputOwner& owner) { return make_output(settings, env, owner); },
       say);
