@@ -197,3 +197,23 @@ def test_sentinels_are_found_for_groups_that_are_named_by_their_primaries(nodes:
 for name, test in list(globals().items()):
     if name.startswith("test_"):
         test.limit_s = 180
+
+
+def test_groups_that_are_set_up_again_get_a_map_that_a_running_proxy_follows(nodes: Nodes):
+    groups = [nodes.banyan(**NO_DELAY), nodes.banyan(**NO_DELAY)]
+    page, proxy = start_groups(nodes, *groups)
+    late = start_proxy(nodes, url_of(groups[0]), "--slots", str(SLOTS))
+    wait_job(page, carry_out(page, "/api/slots/move", slots="0-9", to=groups[1].address))
+    assert proxy.call("SET", KEYS[0], 1) == late.call("SET", KEYS[0], 1) == "OK"
+    late.pause()  # so that the new dashboard cannot learn of its map
+    page.kill()
+    for group in groups:
+        group.kill()
+        group.start()
+    wait_until(lambda: all(group.call("EXISTS", MAP) for group in groups), "the proxy reports")
+    _, fresh = start_groups(nodes, *groups)
+    late.resume()
+    for each in (proxy, late, fresh):
+        wait_until(lambda each=each: each.call("GET", KEYS[0]) is None, "it serves", WITHIN_S)
+    assert [each.call("INCR", KEYS[1]) for each in (proxy, late, fresh)] == [1, 2, 3]
+    assert groups[0].call("GET", KEYS[1]) == b"3"

@@ -50,6 +50,17 @@ return tonumber(group))";
 constexpr const char* kForget = R"(
 if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then redis.call('HDEL', KEYS[1], ARGV[1]) end)";
 
+// Returns a server's map, the number of its other keys, and the highest version that a client
+// follows. A client creates the key of the map even if the server has no map.
+constexpr const char* kInspect = R"(
+local fields, followed = redis.call('HGETALL', KEYS[1]), 0
+for i = 1, #fields, 2 do
+  local version = string.match(fields[i], '^client ') and string.match(fields[i + 1], '^%d+')
+  followed = math.max(followed, tonumber(version or 0))
+end
+return {redis.call('HGET', KEYS[1], 'map') or '',
+        redis.call('DBSIZE') - redis.call('EXISTS', KEYS[1]), followed})";
+
 // The URL has no user and no password, because each proxy that reads the map has its own login.
 std::string url_of(const client::Origin& group) {
   std::string url = group.sentinel_group.empty() ? "redis://" : "redis+sentinel://";
@@ -145,8 +156,7 @@ void MapKeeper::make_first() {
       trouble_ = "no slots are assigned yet: " + each.name + " cannot be reached";
       return;
     }
-    orders.push_back({group->second.primary, {"HGET", std::string(SlotMap::kKey), "map"}});
-    orders.push_back({group->second.primary, {"DBSIZE"}});
+    orders.push_back({group->second.primary, {"EVAL", kInspect, "1", std::string(SlotMap::kKey)}});
   }
   is_making_ = true;
   caller_.call_each(std::move(orders), true, [this](const std::vector<resp::Value>& replies) {
@@ -163,10 +173,17 @@ void MapKeeper::make_first() {
 void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
   SlotMap first{.groups = given_};
   std::vector<std::uint32_t> with_keys;
+  std::int64_t followed = 0;
   for (std::uint32_t i = 0; i < given_.size(); ++i) {
-    Result<SlotMap> map = topology::parse_slot_map(replies[2 * i].text);
+    const std::vector<resp::Value>& found = replies[i].items;
+    if (found.size() != 3) {
+      trouble_ = "no slots are assigned yet: " + given_[i].name + " gives an unexpected reply";
+      return;
+    }
+    Result<SlotMap> map = topology::parse_slot_map(found[0].text);
     if (map && map->slots() == slots_ && map->version > first.version) first = *std::move(map);
-    if (replies[2 * i + 1].integer > 0) with_keys.push_back(i);
+    if (found[1].integer > 0) with_keys.push_back(i);
+    followed = std::max(followed, found[2].integer);
   }
   if (first.version == 0 && with_keys.size() > 1 && first_owners.empty()) {
     trouble_ =
@@ -181,6 +198,9 @@ void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
                    : with_keys.empty()   ? topology::divide_slots(slots_, members)
                                          : std::vector<std::uint32_t>(slots_, with_keys[0]);
     first.closed.resize(slots_);
+    // A proxy may still have the map of an earlier deployment, and accepts only a higher version.
+    // The time also outranks the versions of proxies that cannot reach the servers at present.
+    first.version = static_cast<std::uint64_t>(std::max(followed, loop_.unix_ms()));
   }
   ++first.version;
   change([first = std::move(first)](SlotMap& map) { map = first; }, {},
