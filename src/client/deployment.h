@@ -43,6 +43,8 @@ struct Deployment {
   std::vector<Address> order = {};
   Duration lag_max = 0us;       // the maximum lag for reads from replicas; 0 allows any
   bool repeats_writes = false;  // retry writes even if they may have run
+  // The error of a command that has succeeded on only some servers has the code UNCERTAIN, not ERR.
+  bool has_outcome_codes = false;
   // Reads from replicas see the earlier writes of this Router.
   bool finds_own_writes = false;
   // The CLIENT TRACKING commands that each new connection sends. See Tracker.

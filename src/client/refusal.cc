@@ -62,4 +62,9 @@ bool is_refusal(Bytes error, bool has_slots, bool is_of_script) {
   return error.starts_with(kWithoutLease);
 }
 
+bool holds_for_all_attempts(Bytes error) {
+  const Bytes code = error.substr(0, error.find(' '));
+  return code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "UNCERTAIN";
+}
+
 }  // namespace banyan::client

@@ -22,4 +22,8 @@ inline bool is_unconfirmed(Bytes error) {
   return error.starts_with("UNCERTAIN No majority of the voters");
 }
 
+// Returns whether this error may be the reply to a request whose earlier attempt may have run. That
+// is so if it describes the key as it is now, on which applications act, or if it admits the doubt.
+bool holds_for_all_attempts(Bytes error);
+
 }  // namespace banyan::client

@@ -65,7 +65,7 @@ struct Command {
 };
 
 struct Failure {
-  Error error;
+  Error error;  // its code is Errc::err only if the command itself is wrong
   bool may_have_run;
 };
 

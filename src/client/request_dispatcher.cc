@@ -7,28 +7,16 @@
 
 #include "base/check.h"
 #include "client/question.h"
-#include "client/refusal.h"
 #include "resp/request_writer.h"
 
 namespace banyan::client {
 namespace {
 
-constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
-// A new primary answers CLUSTERDOWN until the others have heard of it, and then serves at once.
-constexpr Duration kLongestClusterPause = 40ms;
 constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
-constexpr unsigned kRedirectionsAtOnce = 5;
-constexpr unsigned kLossesMax = 4, kIsolatedMax = 16;
-constexpr Duration kUnrelatedLoss = 2s;  // losses further apart than this are unrelated
+constexpr unsigned kIsolatedMax = 16;
 constexpr Duration kUnblockTimeout = 1s;
 
 std::int64_t ms(Duration length) { return length / 1ms; }
-
-std::string name_of(const Server& server) { return server.address().to_string(); }
-
-bool may_run_twice(const Command& command, const Deployment& deployment) {
-  return command.is_readonly || command.is_resumable || deployment.repeats_writes;
-}
 
 bool can_take(const Server& server, const Request& request) {
   if (server.is_silent && request.only == nullptr) return false;
@@ -62,6 +50,10 @@ RequestDispatcher::RequestDispatcher(const World& world)
       choice_(loop_, deployment_, rng_, world.groups, discovery_),
       parked_(loop_, detours_, [this] { run_parked(); }),
       deadline_(loop_, [this] { expire(); }) {}
+
+std::string RequestDispatcher::name_of(const Server& server) {
+  return server.address().to_string();
+}
 
 RequestDispatcher::~RequestDispatcher() {
   for (const Request& request : requests_.all())
@@ -264,14 +256,12 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
   const SlotMapFollower* const slot_map = discovery_.slot_map();
   if (slot_map != nullptr && slot_map->is_too_late(request, server, map_version)) {
     if (request.command.is_readonly) return parked_.park(request, 0us);
-    return end(request,
-               {fail(name_of(server) +
-                     ": the reply arrived too late, and the slot may have moved to another group")
-                    .error(),
-                true});
+    const std::string text =
+        ": the reply arrived too late, and the slot may have moved to another group";
+    return end(request, {Error(Errc::closed, name_of(server) + text), true});
   }
   const Bytes refusal = refusal_of(request.command, replies);
-  if (!refusal.empty() && react(request, server, refusal)) return;
+  if (!refusal.empty() && on_error(request, server, refusal)) return;
   if (request.command.as_of == Instant::max() && choice_.has_missed_write(request, server))
       [[unlikely]]
     return parked_.park(request, 0us);
@@ -284,87 +274,6 @@ void RequestDispatcher::pass_on(Request& request, Bytes replies) {
   Answer& answer = *request.answer;
   release(request);
   answer.on_reply(replies);
-}
-
-// Handles an error reply. Returns true if the request has been sent again or parked.
-bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
-  if (request.only != nullptr) return false;
-  error = request.command.is_transaction ? reason_in(error) : error.substr(1, error.size() - 3);
-  // A script may have written other keys before it was refused.
-  const bool has_other_home = discovery_.homes() != nullptr && error.starts_with("HOMESITE ") &&
-                              discovery_.homes()->on_refused(request.command.bytes, error) &&
-                              (!request.command.runs_script || deployment_.repeats_writes);
-  if (!has_other_home && !is_refusal(error, deployment_.has_slots(), request.command.runs_script) &&
-      !(is_unconfirmed(error) && may_run_twice(request.command, deployment_)))
-    return false;
-  const Bytes code = error.substr(0, error.find(' '));
-  if (ClusterFollower* const cluster = discovery_.cluster();
-      cluster != nullptr && (code == "CLUSTERDOWN" || code == "LOADING"))
-    cluster->on_out_of_service(from);
-  const bool may_use_primary =
-      request.command.from == ReadFrom::replica || request.command.from == ReadFrom::nearest;
-  const bool lacks_data = code == "MASTERDOWN" || code == "LOADING";
-  if (lacks_data) from.failed_at = loop_.now();
-  const bool is_from_replica = code == "READONLY" || code == "BEHIND";
-  if (is_from_replica && from.group != nullptr && request.command.from == ReadFrom::primary)
-    discovery_.on_not_primary(*from.group);
-  if (request.command.session != SessionId::none) {  // a session must be restarted
-    if (code == "MOVED") (void)redirect(request, from, error);
-    return false;
-  }
-  if (code == "MOVED" || code == "ASK") {
-    if (!redirect(request, from, error)) return false;
-    if (++request.delay().redirections <= kRedirectionsAtOnce) {
-      dispatch(request);
-      servers_.flush();
-      return true;
-    }
-  } else if (may_use_primary && (code == "BEHIND" || lacks_data)) {
-    request.command.from = ReadFrom::primary;
-    dispatch(request);
-    servers_.flush();
-    return true;
-  } else if (is_from_replica) {
-    if (from.group == nullptr || !from.group->has_alternatives) return false;
-  }
-  Request::Delay& delay = request.delay();
-  delay.last_error = name_of(from) + ": " + std::string(error);
-  delay.may_have_run |= is_unconfirmed(error) && !request.command.is_readonly;
-  delay.pause = std::min(std::max(kFirstPause, delay.pause * 2),
-                         code == "CLUSTERDOWN" ? kLongestClusterPause : kLongestPause);
-  parked_.park(request, delay.pause / 2 + Duration(rng_.between(0, delay.pause.count() / 2)));
-  return true;
-}
-
-// Returns false unless the error is a valid redirection of a cluster.
-bool RequestDispatcher::redirect(Request& request, const Server& from, Bytes error) {
-  ClusterFollower* const cluster = discovery_.cluster();
-  return cluster != nullptr && cluster->redirect(request, from, error);
-}
-
-void RequestDispatcher::settle(Link::Lost lost, const Error& cause) {
-  Request& request = *lost.request;
-  DCHECK(request.number != 0 && request.link == nullptr && !request.is_parked);
-  end_lease(request);
-  if (request.answer == nullptr) return release(request);
-  request.target = nullptr;
-  request.delay().last_error = name_of(*request.server) + ": " + cause.describe();
-  const bool is_bound = request.only != nullptr || request.command.session != SessionId::none;
-  const bool may_repeat = !lost.was_sent || may_run_twice(request.command, deployment_);
-  if (cause.code() == Errc::custom || is_bound || !may_repeat)
-    return end(request, {Error(cause.code(), request.delay().last_error), lost.was_sent});
-  Request::Delay& delay = request.delay();
-  if (!lost.was_sent || delay.lost_at + kUnrelatedLoss < loop_.now()) delay.losses = 0;
-  delay.lost_at = loop_.now();
-  delay.may_have_run |= lost.was_sent && !request.command.is_readonly;
-  if (lost.was_sent && ++delay.losses == kLossesMax) {
-    const std::string text = fmt::format(
-        "{}, each of the {} times that the command was sent; the command or its reply may exceed a "
-        "limit of the server",
-        delay.last_error, kLossesMax);
-    return end(request, {Error(cause.code(), text), true});
-  }
-  parked_.park(request, delay.losses > 1 ? delay.losses * kFirstPause : 0us);
 }
 
 Stream* RequestDispatcher::only_awaited() const {
@@ -417,14 +326,12 @@ void RequestDispatcher::expire() {
       ring_.on_failure(*request.server);
     }
     const bool may_have_run_before = request.delay().may_have_run;
-    const bool may_have_run = give_up(request) || may_have_run_before;
-    answer.on_failure(
-        {Error(
-             Errc::timed_out,
-             may_have_run
-                 ? fmt::format("no reply from {} in {} ms; the command may have run", server, time)
-                 : fmt::format("no server could take the command in {} ms{}", time, reason)),
-         may_have_run});
+    const bool was_sent = give_up(request), may_have_run = was_sent || may_have_run_before;
+    const std::string text =
+        may_have_run ? fmt::format("no reply from {} in {} ms; the command may have run{}", server,
+                                   time, was_sent ? "" : reason)
+                     : fmt::format("no server could take the command in {} ms{}", time, reason);
+    answer.on_failure({Error(Errc::timed_out, text), may_have_run});
   }
 }
 

@@ -9,7 +9,8 @@
 //              that may have run is retried only if it is read-only or resumable, or if the
 //              deployment allows it. A server may close a connection because of one request, so a
 //              request is retried over the side link first, then on a connection of its own, and
-//              then not at all.
+//              then not at all. Once an attempt may have run, the refusal of a later attempt is
+//              never passed on as the reply; the request fails as one that may have run.
 // Threads      Only the event loop's thread.
 // Failure      Answer::on_failure().
 // Callbacks    Of the public methods, only settle() calls an Answer. An Answer may start and cancel
@@ -84,6 +85,9 @@ class RequestDispatcher final : private RequestOwner {
   void close_retired(Server& server);
 
  private:
+  static constexpr Duration kFirstPause = 10ms;
+  static std::string name_of(const Server& server);
+
   RequestTicket start_at(Server* only, Command&& command, Answer& answer);
   void dispatch(Request& request);
   void dispatch_after_loss(Request& request, Server& server);
@@ -96,7 +100,9 @@ class RequestDispatcher final : private RequestOwner {
 
   void on_replies(Request& request, Bytes replies) override;
   void pass_on(Request& request, Bytes replies);
-  bool react(Request& request, Server& from, Bytes error);
+  // These three, and settle(), are in request_retry.cc.
+  bool on_error(Request& request, Server& from, Bytes reply);
+  bool retry(Request& request, Server& from, Bytes error);
   bool redirect(Request& request, const Server& from, Bytes error);
 
   void expire();

@@ -177,8 +177,9 @@ class Parts {
     if (error_part != nullptr && (facts_.gather == Gather::in_order || failed == parts_.size()))
       return error_part->reply;
     if (error_part != nullptr)
-      return fmt::format("-ERR {} of {}{}{}", failed, parts_.size(), kInPart,
-                         error_part->reply.substr(1));
+      return fmt::format("-{} {} of {}{}{}",
+                         router_.deployment().has_outcome_codes ? kUncertain : "ERR", failed,
+                         parts_.size(), kInPart, error_part->reply.substr(1));
     switch (facts_.gather) {
       case Gather::in_order:
         return join_in_order();

@@ -2,11 +2,15 @@
 
 #include <fcntl.h>
 #include <spawn.h>
+#include <sys/auxv.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
 
 #include "base/check.h"
 #include "os/descriptor.h"
@@ -14,6 +18,21 @@
 namespace banyan::os {
 
 bool is_executable(const std::string& path) { return ::access(path.c_str(), X_OK) == 0; }
+
+std::string invoked_path() {
+  namespace fs = std::filesystem;
+  constexpr const char* kOwnFile = "/proc/self/exe";
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): that is how the kernel passes the text
+  const auto* const given = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
+  // Unlike getcwd(), this keeps the links in $PWD.
+  const std::unique_ptr<char, decltype(&std::free)> here(::get_current_dir_name(), std::free);
+  const fs::path path = fs::path(here ? here.get() : "") / (given != nullptr ? given : "");
+  std::error_code error;
+  const bool is_descriptor =
+      path.native().starts_with("/proc/") || path.native().starts_with("/dev/fd/");
+  if (!is_descriptor && fs::equivalent(path, kOwnFile, error)) return path;
+  return fs::read_symlink(kOwnFile, error);
+}
 
 Result<std::int64_t> start_program(const std::vector<std::string>& words, const Legacy& legacy) {
   const bool has_legacy = legacy.descriptor >= 0;

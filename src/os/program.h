@@ -15,6 +15,10 @@
 namespace banyan::os {
 
 bool is_executable(const std::string& path);
+// Returns the absolute path by which this program was started. Unlike the path of its file, it
+// still contains any symbolic links, and so names another release when one of them is switched.
+// Call it at the start: if that path leads to another file already, the result is the file's path.
+std::string invoked_path();
 // A descriptor that a program gets, and the variable of its environment that holds its number
 // there.
 struct Legacy {

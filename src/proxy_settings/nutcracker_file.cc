@@ -123,6 +123,7 @@ Result<Pool> complete(PoolDraft draft, std::vector<std::string>& warnings) {
   if (draft.has("max_lag") && !reads_replicas)
     return fail("max_lag: this key needs `reads` set to replica, prefer-replica or nearest");
   if (!draft.has("max_lag") && reads_replicas) draft.pool.servers.lag_max = kDefaultLagMax;
+  if (!draft.has("outcome_codes")) draft.pool.has_outcome_codes = false;
   if (!draft.ejects) draft.pool.servers.ejection = {};
   if (draft.ejects && draft.has("sentinels"))
     return fail(

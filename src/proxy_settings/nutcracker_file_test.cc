@@ -39,7 +39,8 @@ TEST(NutcrackerFile, has_defaults) {
   EXPECT_EQ(pool.scheme, "ketama:fnv1a_64");
   EXPECT_EQ(pool.backlog, 512);
   EXPECT_EQ(pool.timeout, 0s);
-  EXPECT_FALSE(pool.keeps_alive || pool.connects_early);
+  EXPECT_FALSE(pool.has_outcome_codes || pool.connects_early);
+  EXPECT_TRUE(pool.keeps_alive);
   EXPECT_EQ(pool.servers.ejection.failures, 0);
   const Pool ejecting = parsed(file("  auto_eject_hosts: true\n")).pools[0];
   EXPECT_EQ(ejecting.servers.ejection.failures, 2);
@@ -53,14 +54,16 @@ TEST(NutcrackerFile, has_defaults) {
 TEST(NutcrackerFile, has_all_keys_of_twemproxy) {
   const Settings settings = parsed(
       file("  hash: murmur\n  hash_tag: \"{}\"\n  distribution: modula\n  timeout: 400\n"
-           "  backlog: 1024\n  client_connections: 7\n  tcpkeepalive: true\n  redis_auth: s3cret\n"
+           "  backlog: 1024\n  client_connections: 7\n  tcpkeepalive: false\n  redis_auth: s3cret\n"
+           "  outcome_codes: true\n"
            "  preconnect: true\n  auto_eject_hosts: true\n  server_connections: 4\n"
            "  server_retry_timeout: 2000\n  server_failure_limit: 3\n"));
   const Pool& pool = settings.pools[0];
   EXPECT_EQ(pool.scheme, "modula:murmur:{}");
   EXPECT_EQ(pool.timeout, 400ms);
   EXPECT_EQ(pool.backlog, 1024);
-  EXPECT_TRUE(pool.keeps_alive && pool.connects_early);
+  EXPECT_TRUE(pool.has_outcome_codes && pool.connects_early);
+  EXPECT_FALSE(pool.keeps_alive);
   EXPECT_EQ(pool.password, "s3cret");
   EXPECT_EQ(pool.servers.login.password, "s3cret");
   EXPECT_EQ(pool.servers.ejection.pause, 2s);

@@ -26,6 +26,8 @@ struct Operation {
   std::string options_digest = {};  // see options/digest.h
 
   Duration drain = 0us;  // how long requests in progress may continue after SIGTERM
+  // Where a proxy that drains sends its clients. The port 0 stands for the one that a client uses.
+  std::optional<Address> drain_to = {};
 
   // The threshold of the slow log, which is off without it.
   std::optional<Duration> slower_than = {};

@@ -201,6 +201,7 @@ constexpr Key kKeys[] = {
      }},
     {"preconnect", set_switch<&Pool::connects_early>},
     {"tcpkeepalive", set_switch<&Pool::keeps_alive>},
+    {"outcome_codes", set_switch<&Pool::has_outcome_codes>},
     {"client_connections", set_client_connections},
     {"server_connections", set_server_connections},
     {"auto_eject_hosts", set_draft_switch<&PoolDraft::ejects>},

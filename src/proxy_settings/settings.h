@@ -30,7 +30,10 @@ struct Pool {
   std::optional<Address> tls_listen = {};  // a further address, for TLS connections
   unsigned unix_permissions = 0;           // of a Unix socket; with 0, the umask decides
   int backlog = 512;
-  bool keeps_alive = false;  // TCP keepalive towards clients
+  bool keeps_alive = true;  // TCP keepalive towards clients
+  // The code of a failure says whether the request may have run. Otherwise it is ERR, as in
+  // Twemproxy.
+  bool has_outcome_codes = true;
 
   client::Deployment servers = {};
   // For a ring, `members` has the names by which keys are distributed, in the order of

@@ -12,7 +12,7 @@ from lib.nodes import working_folders
 from . import assembly, backups, configuration, copies, restarts, setups, shards, verdicts
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
-from .member import Kind, Member
+from .member import Kind, Member, connect
 from .operating import Operator
 from .patience import TooLate, insist, require
 from .rows import Row, Table
@@ -94,6 +94,21 @@ def replace_proxy(operator: Operator, proxy: Member, version: Path) -> None:
         proxy.pid = pid
         require(filecmp.cmp(f"/proc/{pid}/exe", proxy.program, shallow=False),
                 f"the successor of {proxy} is the old program")
+
+
+def drain_proxy(operator: Operator) -> None:
+    """The proxy goes on serving, and tells a client that has asked, also after a replacement."""
+    proxy = operator.site.proxy
+    assert proxy
+    with connect(proxy.host.address, proxy.port, None, operator.deployment.application_login,
+                 operator.patience_s) as client:
+        client.call("HELLO", 3)
+        client.call("CLIENT", "MAINT_NOTIFICATIONS", "ON")
+        replace_proxy(operator, proxy, operator.deployment.programs.folder)
+        operator.note(f"{proxy} drains")
+        proxy.call("PROXY", "DRAIN")
+        require(client.read_push()[0] == b"MOVING", f"{proxy} sends another notice than MOVING")
+        proxy.call("PROXY", "RESUME")
 
 
 def upgrade_group(operator: Operator, group: Group, version: Path) -> None:
@@ -264,6 +279,7 @@ OPERATIONS = Table("operation", [
               run=partial(fail_over, is_plain=True)),
     Operation("rolling-upgrade", excludes=ALONE, run=upgrade_some),
     Operation("change-version", ("from-previous-banyan",), ALONE, run=change_version),
+    Operation("drain-proxy", (setups.PROXIES, "banyan-only"), ALONE, run=drain_proxy),
     Operation("add-node", excludes="servers", run=add_node, weight=1.5),
     Operation("remove-node", excludes=f"servers {ALONE}", run=remove_node, weight=0.7),
     Operation("move-slots", SHARDS, run=shards.move_slots, weight=4),

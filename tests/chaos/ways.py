@@ -45,6 +45,37 @@ class Consumer(Client):
                                0.3) is not None
 
 
+class PoppingWorker(Client):
+    """It adds a job to a list of its own, and pops until it has that job. Only an error that leaves
+    the outcome of a pop open excuses the loss of a job."""
+    job: bytes | None = None  # that it waits for
+    added = 0
+    is_excused = False
+
+    def duties(self) -> list[Any]:
+        return [self.workload.tags[0]]
+
+    def perform(self, duty: str) -> bool:
+        key = f"popped:{{{duty}}}"
+        if self.job is None:
+            self.added += 1
+            self.route.call(duty, "RPUSH", key, self.added)
+            self.job, self.is_excused = b"%d" % self.added, False
+        began = time.monotonic()
+        try:
+            popped = self.route.call(duty, "BLPOP", key, 0.2)
+        except TROUBLE as error:
+            self.is_excused |= clients.outcome_of(error) is Outcome.unknown
+            raise
+        # Without a server, the proxy also returns null, but only after a second.
+        is_empty = popped is None and time.monotonic() - began < 0.9
+        if is_empty and not self.is_excused:
+            self.journal.find("safety/lost", f"the {self.name} never got job {self.added}")
+        if is_empty or popped and popped[1] == self.job:
+            self.job = None
+        return popped is not None
+
+
 class Publisher(Client):
     def duties(self) -> list[Any]:
         return [f"news-of-{self.site.name}"]
@@ -205,6 +236,9 @@ WAYS = Table("way in", [
     Way("scripts-in-transactions", clients=(clients.ScriptInTransactionWriter,), weight=0.5),
     Way("functions", clients=(clients.FunctionWriter,)),
     Way("blocking-commands", needs=("commands",), clients=(Producer, Consumer)),
+    Way("popped-jobs", needs=("quorum", "one-site", "aof-always", "banyan-only", setups.PROXIES),
+        excludes="empty from-old-backup declared-restore restarts-after-flush full-cache",
+        clients=(PoppingWorker,)),
     Way("pub-sub", needs=("commands",), clients=(Publisher, Subscriber)),
     Way("conflicting-writes", needs=("commands",), clients=(Contender,)),
     Way("replica-reads", needs=("commands",), excludes="servers all-defaults",

@@ -101,7 +101,7 @@ def test_a_write_with_an_unknown_outcome_is_repeated_only_on_request(nodes: Node
         client = start_proxy(nodes, f"redis://127.0.0.1:{link.port}", *options).client()
         link.cut_after(1)
         (reply,) = client.pipeline([("INCR", key)])
-        assert reply == 2 if options else str(reply).startswith("ERR 127.0.0.1"), reply
+        assert reply == 2 if options else str(reply).startswith("UNCERTAIN 127.0.0.1"), reply
     assert server.call("MGET", "once", "twice") == [b"1", b"2"]
 
 

@@ -271,3 +271,22 @@ def test_a_script_exists_for_as_long_as_it_can_be_run(nodes: Nodes):
     assert proxy.call("SCRIPT", "EXISTS", *digests) == [0, 1, 0]
     proxy.call("SCRIPT", "FLUSH")
     assert proxy.call("SCRIPT", "EXISTS", *digests) == [0, 0, 0]
+
+
+def test_no_failure_has_the_code_of_a_wrong_request(nodes: Nodes):
+    servers = [nodes.banyan(), nodes.banyan()]
+    proxy = start_proxy(nodes, *map(url_of, servers), "--timeout", "1000")
+    pairs = [word for number in range(20) for word in (f"key{number}", 1)]
+    servers[0].call("CONFIG", "SET", "maxmemory", 1)
+    assert proxy.error_of("MSET", *pairs).startswith("UNCERTAIN 1 of 2 servers failed, the others")
+    client = proxy.client(timeout_s=30)
+    for server in servers:
+        server.kill()
+    wait_until(lambda: proxy.error_of("MSET", *pairs).startswith("TRYAGAIN 2 of 2"), "it knows")
+    for words in (("GET", "key"), ("INCR", "key"), ("SCAN", 0), ("DBSIZE",), ("SELECT", 1),
+                  ("EVAL", "return 1", 1, "key"), ("WATCH", "key"), ("CLIENT", "LIST"),
+                  ("SUBSCRIBE", "news")):
+        reply = client.pipeline([words])[0]
+        assert str(reply).startswith("TRYAGAIN ") or words[0] == "SUBSCRIBE" and \
+            reply[0] == b"subscribe", (words, reply)
+    assert proxy.error_of("SCRIPT", "DEBUG", "YES").startswith("ERR ")

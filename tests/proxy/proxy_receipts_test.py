@@ -5,6 +5,7 @@ from lib.proxy import start_proxy, url_of
 from lib.relay import Relay
 from lib.wait import wait_until
 from proxy.proxy_blocking_test import wait_blocked
+from proxy.proxy_succession_test import error_of, replace
 
 # A command that waits, one that gives it a first and a second element, and the two replies.
 POPS = [
@@ -116,3 +117,26 @@ def test_other_programs_follow_a_stream_with_receipts(nodes: Nodes):
     for replica in replicas:
         wait_until(lambda: replica.call("LRANGE", "list", 0, -1) == [b"two"], "the change arrives")
         assert replica.info("stats")["unexpected_error_replies"] == "0"
+
+
+def test_an_element_outlasts_refusals_other_commands_and_a_new_process(nodes: Nodes):
+    server = nodes.banyan()
+    link = nodes.cutter(server)
+    proxy = start_proxy(nodes, f"redis://127.0.0.1:{link.port}")
+    client = proxy.client(timeout_s=30)
+    client.send("BRPOP", "jobs", 20)
+    wait_blocked(server, 1)
+    link.stall("down")
+    server.call("LPUSH", "jobs", "job")
+    server.call("LPUSH", "others", "other")
+    server.call("ACL", "SETUSER", "default", "-brpop")
+    link.cut()
+    link.resume()
+    assert str(client.read_reply().plain()).startswith("UNCERTAIN ")
+    assert error_of(client, "BRPOP", "jobs", 1).startswith("NOPERM ")
+    server.call("ACL", "SETUSER", "default", "+brpop")
+    assert client.call("BRPOP", "others", 1) == [b"others", b"other"]
+    replace(proxy)
+    assert proxy.process.wait(20) == 0
+    assert client.call("BRPOP", "jobs", 1) == [b"jobs", b"job"]
+    assert client.call("BRPOP", "jobs", 0.01) is None

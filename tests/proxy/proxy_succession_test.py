@@ -1,14 +1,17 @@
 """banyan-proxy: a new process takes the place of one that has clients."""
 import os
+import re
 import select
+import shutil
 import signal
+import subprocess
 import threading
 import time
 from pathlib import Path
 
 from lib.nodes import Nodes
 from lib.ports import free_ports
-from lib.proxy import Proxy, start_proxy, url_of
+from lib.proxy import Proxy, proxy_path, start_proxy, url_of
 from lib.resp import Client, ReplyError
 from lib.tls import Certificates
 from lib.wait import wait_until
@@ -216,3 +219,45 @@ def test_encrypted_clients_stay_with_their_process(nodes: Nodes):
 
 test_encrypted_clients_stay_with_their_process.limit_s = 150
 test_clients_notice_nothing_of_a_new_process.limit_s = 120
+
+
+def test_the_successor_is_the_program_that_the_path_names_now(nodes: Nodes):
+    server, current = nodes.banyan(), nodes.folder / "current"
+    releases = [nodes.folder / name for name in ("old", "new")]
+    for release in releases:
+        release.mkdir()
+        for program in ("banyan-proxy", "banyan"):
+            shutil.copy(proxy_path().with_name(program), release)
+    for command in ("../current/banyan-proxy", "../current/banyan proxy"):
+        proxy = Proxy(nodes.folder / f"proxy{len(nodes.nodes)}", [url_of(server)])
+        nodes.nodes.append(proxy)
+        proxy.program = proxy.folder / "start"
+        proxy.program.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
+        proxy.program.chmod(0o755)
+        for number, release in enumerate(releases * 2):
+            current.unlink(missing_ok=True)
+            current.symlink_to(release)
+            process = replace(proxy) if number else proxy.start().pid
+            assert Path(f"/proc/{process}/exe").resolve() == release.resolve() / "banyan-proxy"
+
+
+def test_a_signal_during_a_handover_is_obeyed_afterwards(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    slow = proxy.client()
+    slow.call("MULTI")
+    second = replace(proxy)
+    os.kill(second, signal.SIGUSR1)
+    wait_until(lambda: "will be replaced when" in proxy.log(), "the signal is noted")
+    slow.call("EXEC")
+    wait_until(lambda: int(proxy.info("server")["process_id"]) not in (proxy.pid, second),
+               "a third process serves", 30)
+    assert slow.call("PING") == "PONG"
+
+
+def test_idle_clients_are_probed(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    client = proxy.client()
+    client.call("PING")
+    ports = f"sport = :{proxy.port} and dport = :{client.socket.getsockname()[1]}"
+    wait_until(lambda: re.search(r"keepalive,(1min|\d+sec),", subprocess.check_output(
+        ["ss", "-Htno", ports], text=True)), "a probe is due within a minute")

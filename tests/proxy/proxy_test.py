@@ -151,7 +151,8 @@ def test_a_silent_server_costs_its_own_requests_only(nodes: Nodes):
     client = proxy.client()
     servers[0].pause()
     replies = client.pipeline([("GET", keys[0]), ("GET", keys[1]), ("ECHO", "x")])
-    assert str(replies[0]).startswith(f"ERR no reply from {servers[0].address} in 500 ms"), replies
+    assert str(replies[0]).startswith(f"UNCERTAIN no reply from {servers[0].address} in 500 ms"), \
+        replies
     assert replies[1:] == [keys[1][1:].encode(), b"x"]
     servers[0].resume()
     # The late reply is dropped.

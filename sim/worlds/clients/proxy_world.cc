@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <deque>
+#include <set>
 
 #include "programs/proxy/sessions/proxy.h"
 #include "resp/request_writer.h"
@@ -197,9 +198,10 @@ class ProxyScenario {
   }
 
   void judge(const Sent& sent, const std::string& reply) {
-    if (reply.starts_with("-ERR")) {
+    if (reply.starts_with("-UNCERTAIN") || reply.starts_with("-TRYAGAIN")) {
       ++report_.refused;
       if (sent.is_write) writes_.erase(sent.number);  // it may still run, at any time
+      if (sent.is_write && reply.starts_with("-TRYAGAIN")) never_run_.insert(sent.number);
       if (must_succeed_) complain(fmt::format("request {} failed: {}", sent.number, reply));
     } else if (reply == "absent" && !writes_.contains(sent.number)) {
       ++report_.answered;
@@ -215,6 +217,7 @@ class ProxyScenario {
     std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> last;
     for (const std::uint64_t number : groups_.truth().order) {
       if (groups_.truth().runs[number] > 1) complain(fmt::format("write {} ran twice", number));
+      if (never_run_.contains(number)) complain(fmt::format("write {} ran after all", number));
       const auto write = writes_.find(number);
       if (write == writes_.end()) continue;
       std::uint64_t& before = last[write->second];
@@ -236,7 +239,8 @@ class ProxyScenario {
   std::optional<proxy::Proxy> proxy_;
   std::deque<User> users_;
   std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> writes_;
-  std::deque<Known> known_;  // acknowledged, the newest last
+  std::set<std::uint64_t> never_run_;  // the writes that have got TRYAGAIN
+  std::deque<Known> known_;            // acknowledged, the newest last
   std::uint64_t last_number_ = 0, last_connection_ = 0;
   Instant next_change_{};
   bool reads_own_writes_ = false;

@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "options/passwords.h"
 #include "os/kernel_files.h"
 #include "os/process.h"
+#include "os/program.h"
 #include "programs/banyan/command_line.h"
 #include "programs/banyan/doctor/doctor.h"
 #include "programs/banyan/programs.h"
@@ -19,6 +21,14 @@
 namespace {
 
 using namespace banyan;
+
+// Returns the name by which the user has called `folder`. It may be a link to the current release,
+// which a proxy follows when it is replaced.
+std::string as_invoked(const std::string& folder) {
+  const std::string name = directory_of(os::invoked_path());
+  std::error_code error;
+  return std::filesystem::equivalent(name, folder, error) ? name : folder;
+}
 
 // Replaces this process by the program whose short name is the first word. Returns only if it
 // fails.
@@ -70,7 +80,7 @@ int main(int argc, char** argv) {
       return takeover::run_takeover(env, parsed->arguments);
     }
     case Command::program:
-      return run_program(files, folder, parsed->arguments);
+      return run_program(files, as_invoked(folder), parsed->arguments);
   }
   return 1;
 }

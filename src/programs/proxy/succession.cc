@@ -7,6 +7,7 @@
 #include "net/passed_stream.h"
 #include "os/daemon.h"
 #include "os/program.h"
+#include "programs/proxy/core/drain.h"
 
 namespace banyan::proxy {
 namespace {
@@ -15,7 +16,7 @@ using Status = os::MessageSocket::Status;
 
 constexpr const char* kVariable = "BANYAN_PREDECESSOR";
 constexpr int kPredecessorTimeoutMs = 10'000;
-constexpr Duration kTimeToLeave = 60s;
+constexpr Duration kTimeToLeave = 60s, kLeavingCheck = 20ms;
 constexpr std::size_t kClientsPerTurn = 256;
 // The most new clients until the successor serves.
 constexpr std::uint64_t kClientsMeanwhile = 1'000'000;
@@ -28,9 +29,8 @@ constexpr std::size_t kPartBytes = 176UL * 1024;
 constexpr std::size_t kTopologyBytesMax = 16UL * 1024;
 static_assert(kPartBytes < os::MessageSocket::kBytesMax);
 
-std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
-  // The path is determined now, because an upgrade replaces the file.
-  arguments.insert(arguments.begin(), env.system_facts().executable);
+std::vector<std::string> command_of(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), os::invoked_path());
   return arguments;
 }
 
@@ -44,7 +44,7 @@ Succession::Succession(net::KernelEnv& env, Proxy& proxy, std::vector<std::strin
                        Link predecessor, Log log)
     : env_(env),
       proxy_(proxy),
-      command_(command_of(env, std::move(arguments))),
+      command_(command_of(std::move(arguments))),
       log_(std::move(log)),
       link_(std::move(predecessor)) {}
 
@@ -97,7 +97,11 @@ void Succession::receive_messages() {
   for (std::size_t i = 0; i < kClientsPerTurn; ++i) {
     const Status status = link_->receive(message);
     if (status == Status::again) return;
-    if (status == Status::ended) return end_link();
+    if (status == Status::ended) {
+      end_link();
+      if (std::exchange(is_replacement_due_, false)) start_successor();
+      return;
+    }
     const char kind = message.text[0];
     arriving_ += Bytes(message.text).substr(1);
     if (kind == kScriptPart || kind == kClientPart) continue;
@@ -111,9 +115,11 @@ void Succession::receive_messages() {
 // ---- In the predecessor.
 
 void Succession::start_successor() {
-  if (link_ || has_successor_)
-    return log_(
-        "ignoring SIGUSR1, because the previous replacement of this process is still in progress");
+  if (successor_ != 0 || is_ending_)
+    return log_("ignoring SIGUSR1, because this process is already being replaced or ended");
+  is_replacement_due_ = link_.has_value();
+  if (is_replacement_due_)
+    return log_("this process will be replaced when its predecessor has handed over all clients");
   auto ends = os::MessageSocket::make_pair();
   if (!ends)
     return log_("cannot start a successor process: " + std::string(ends.error().describe()));
@@ -156,7 +162,8 @@ void Succession::give_sockets() {
 
 void Succession::hand_over() {
   has_successor_ = true;
-  log_(fmt::format("process {} serves from now on; handing the clients over to it", successor_));
+  log_(fmt::format("process {} serves from now on; handing the clients over to it; it runs {}",
+                   successor_, command_[0]));
   for (const auto& [address, listener] : env_.main_loop().listening().open) listener->retire();
   env_.main_loop().call_after(kTimeToLeave, [this] { stay_with_encrypted(); });
   proxy_.hand_over(
@@ -172,14 +179,25 @@ void Succession::hand_over() {
       });
 }
 
-// The clients leave as they would for a successor, but their connections are closed.
+// A second signal ends the wait. The last quarter of the time is kept for the requests of the
+// clients that have not left by themselves.
 void Succession::end(Duration drain) {
-  if (drain == 0us || has_successor_) return env_.stop(0);
-  // Prevents the start of a successor, and makes a second signal end the wait.
-  has_successor_ = true;
+  if (drain == 0us || has_successor_ || std::exchange(is_ending_, true)) return env_.stop(0);
   end_link();
   env_.main_loop().call_after(drain, [this] { env_.stop(0); });
-  proxy_.hand_over([](const std::string&, std::unique_ptr<Stream>) {}, [this] { env_.stop(0); });
+  const Instant deadline = env_.main_loop().now() + drain * 3 / 4;
+  begin_drain(proxy_.main_worker(), deadline, [this, deadline] { close_clients_by(deadline); });
+}
+
+// The remaining clients leave as they would for a successor, but their connections are closed.
+void Succession::close_clients_by(Instant deadline) {
+  count_leaving_clients(proxy_.main_worker(), [this, deadline](std::size_t count) {
+    Loop& loop = env_.main_loop();
+    if (count == 0 || loop.now() >= deadline)
+      return proxy_.hand_over([](const std::string&, std::unique_ptr<Stream>) {},
+                              [this] { env_.stop(0); });
+    loop.call_after(kLeavingCheck, [this, deadline] { close_clients_by(deadline); });
+  });
 }
 
 void Succession::stay_with_encrypted() {

@@ -3,8 +3,8 @@
 //
 //     serving -> a successor is started -> it serves: clients leave -> none is left, or time is up
 //
-// How it works  SIGUSR1 starts the program again from its file, with the same arguments. The two
-//               processes share a MessageSocket. The listening sockets, the topologies and the
+// How it works  SIGUSR1 starts the program that its path names now, with the same arguments. The
+//               two processes share a MessageSocket. The listening sockets, the topologies and the
 //               known scripts are sent first. Once the successor serves, each client is sent at a
 //               moment when it has no request in progress. Only this process can decrypt its TLS
 //               connections, so those stay here, and the process exits when they have ended.
@@ -43,8 +43,8 @@ class Succession final : private net::Source {
   void inherit();
   // Announces that this process serves, so that a predecessor can send its clients.
   void begin();
-  // Ends the process. Until `drain` has passed, clients may finish the requests that they have
-  // sent.
+  // Ends the process. Until `drain` has passed, clients may leave by themselves (core/drain.h), or
+  // finish the requests that they have sent.
   void end(Duration drain);
   bool has_successor() const { return has_successor_; }
 
@@ -62,6 +62,7 @@ class Succession final : private net::Source {
   void pack_new_scripts();
   void pack(Bytes text, std::unique_ptr<Stream> stream);
   void send_messages();
+  void close_clients_by(Instant deadline);
   void stay_with_encrypted();
   void receive_messages();
   void end_link();
@@ -73,9 +74,11 @@ class Succession final : private net::Source {
   Link link_;
   net::SourceId id_ = net::SourceId::none;
   std::uint32_t watched_ = 0;
-  std::int64_t successor_ = 0;  // the process id of the successor
-  bool has_successor_ = false;  // the successor has begun to serve
-  bool has_left_ = false;       // the last client has left
+  std::int64_t successor_ = 0;       // the process id of the successor
+  bool has_successor_ = false;       // the successor has begun to serve
+  bool has_left_ = false;            // the last client has left
+  bool is_ending_ = false;           // end() has been called
+  bool is_replacement_due_ = false;  // SIGUSR1 came while the predecessor still had clients
   std::deque<OutgoingMessage> leaving_;
   std::uint64_t scripts_packed_ = 0;  // see Scripts::since()
   std::string arriving_;              // the parts of a script or client received so far

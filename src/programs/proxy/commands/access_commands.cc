@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "base/version.h"
+#include "programs/proxy/core/failure_text.h"
 #include "programs/proxy/links/any_server.h"
 #include "resp/request_writer.h"
 
@@ -16,14 +17,14 @@ namespace {
 constexpr Duration kLoginTimeout = 10s;
 constexpr Bytes kWrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 
-// Extracts the server's own error from a failed login, such as "10.0.0.7:6379: AUTH: WRONGPASS
-// invalid ...".
-std::string reason_of(const Error& refusal) {
-  const std::string text = refusal.describe();
+// Returns the server's own error if the failure has one, as "10.0.0.7:6379: AUTH: WRONGPASS ..."
+// does. Whatever a server has received, the client keeps its former access.
+std::string encode_failed_login(const Pool& pool, const Error& error) {
+  const std::string text = error.describe();
   for (const Bytes verb : {"HELLO: ", "AUTH: ", "SELECT: ", "CLIENT: "})
     if (const std::size_t at = text.find(verb); at != Bytes::npos)
-      return text.substr(at + verb.size());
-  return "ERR " + text;
+      return encode_error(text.substr(at + verb.size()));
+  return encode_failure(pool, {error, false});
 }
 
 // Tries a new access at a server, because only a server knows whether it is allowed. The client
@@ -58,7 +59,7 @@ class LoginRequest final : public client::Answer {
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<LoginRequest> self(this);
-    refuse(encode_error(reason_of(failure.error)));
+    refuse(encode_failed_login(pool_.pool(), failure.error));
   }
 
  private:
@@ -179,6 +180,7 @@ void run_reset(const Call& call) {
   client.transaction().forget_watch(client.login().router());
   client.unsubscribe_all();
   client.fieldsets = {};
+  client.notice = {};
   client.connection().facts().name.clear();
   client.replies().set_mode(ReplyMode::on);
   client.login().log_out();

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "programs/proxy/core/failure_text.h"
 #include "programs/proxy/core/forwarding.h"
 #include "resp/request_writer.h"
 
@@ -48,9 +49,9 @@ class PermissionCheck final : public client::Answer {
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<PermissionCheck> self(this);
     if (!release()) return;
-    client_.replies().add(
-        encode_error("ERR cannot check the permission for this command with a server: " +
-                     failure.error.describe()));
+    const Error error =
+        Error(failure.error).in("cannot check the permission for this command with a server");
+    client_.replies().add(encode_failure(client_.login().pool().pool(), {error, false}));
   }
 
  private:

@@ -99,13 +99,18 @@ class BlockingCall final : public Client::Wait, private client::Answer {
   void choose_receipt(const Request& request) {
     constexpr std::size_t kRunIdDigits = 16;
     WorkerContext& worker = client_.worker();
-    identity_ = std::exchange(client_.unanswered, {});
     const std::uint64_t own = fingerprint(facts_, request.words, client_.login().access());
-    if (identity_.receipt_number == 0 || identity_.fingerprint != own)
-      identity_ = {.fingerprint = own, .receipt_number = worker.next_receipt_number()};
-    const Bytes run_id = Bytes(worker.common().run_id).substr(0, kRunIdDigits);
-    resp::append_command(receipt_, {"CLIENT", "RECEIPT", fmt::format("{}:{}", run_id, client_.id()),
-                                    std::to_string(identity_.receipt_number)});
+    if (const OpenReceipts::Receipt* const open = client_.open_receipts.find(own)) {
+      identity_ = *open;
+    } else {
+      const Bytes run_id = Bytes(worker.common().run_id).substr(0, kRunIdDigits);
+      identity_ = {
+          .fingerprint = own,
+          .caller = client_.open_receipts.next_caller(fmt::format("{}:{}", run_id, client_.id())),
+          .number = worker.next_receipt_number()};
+    }
+    resp::append_command(receipt_,
+                         {"CLIENT", "RECEIPT", identity_.caller, std::to_string(identity_.number)});
   }
 
   Bytes receipt() const override { return receipt_; }
@@ -155,14 +160,15 @@ class BlockingCall final : public Client::Wait, private client::Answer {
       return wait();
     }
     const auto self = std::move(client_.wait);
+    // A server that refuses a command has not looked for its receipt.
+    if (!reply.starts_with('-')) client_.open_receipts.close(identity_.fingerprint);
     if (prefix() == nullptr) return pending_.on_reply(reply);
     pending_.on_reply(prefix()->remove_from(reply, find_key_names(&facts_)));
   }
 
   void on_failure(const client::Failure& failure) override {
     if (!unknown_ids_.empty()) return wait();
-    if (!facts_.is_readonly && (is_recalled_ || failure.error.code() == Errc::timed_out))
-      client_.unanswered = identity_;
+    if (!facts_.is_readonly && failure.may_have_run) client_.open_receipts.open(identity_);
     if (is_recalled_) return put_back();
     const auto self = std::move(client_.wait);
     if (failure.error.code() != Errc::timed_out) return pending_.on_failure(failure);
@@ -196,7 +202,7 @@ class BlockingCall final : public Client::Wait, private client::Answer {
   const Instant began_;
   Instant deadline_ = Instant::max();
   std::vector<std::size_t> unknown_ids_;  // the indexes of the ids being looked up
-  Client::Unanswered identity_;
+  OpenReceipts::Receipt identity_;
   std::string receipt_;  // the CLIENT RECEIPT command; empty for a read
   bool is_recalled_ = false;
   Instant next_recall_{};

@@ -18,6 +18,8 @@ constexpr const char* kClientHelp[] = {
     "    As on a server; they concern the connection to the proxy.",
     "KILL, LIST, UNBLOCK",
     "    As on a server; they concern all clients of the proxy.",
+    "MAINT_NOTIFICATIONS ON|OFF [moving-endpoint-type <type>]",
+    "    Ask for the notice MOVING, which the proxy sends when it drains.",
     "HELP",
     "    Print this help.",
 };
@@ -74,6 +76,28 @@ void set_reply_mode(const Call& call) {
   }
 }
 
+// The proxy knows one address for its clients, and gives it whichever type they ask for.
+void ask_for_notices(const Call& call) {
+  const Words words = call.words();
+  const std::string mode = lower(words[2]);
+  const bool has_type = words.size() == 5 && equals_ignoring_case(words[3], "moving-endpoint-type");
+  if ((mode != "on" && mode != "off") || (words.size() != 3 && !has_type))
+    return call.reply_error("ERR syntax error");
+  const std::string type = has_type ? lower(words[4]) : "";
+  if (has_type && type != "none" && type != "internal-ip" && type != "internal-fqdn" &&
+      type != "external-ip" && type != "external-fqdn")
+    return call.reply_error(
+        "ERR moving-endpoint-type must be internal-ip, internal-fqdn, external-ip, external-fqdn "
+        "or none");
+  if (mode == "on" && call.protocol() != 3)
+    return call.reply_error("ERR CLIENT MAINT_NOTIFICATIONS needs RESP3 (HELLO 3)");
+  call.client.notice.wish = mode == "off"    ? NoticeWish::no_notice
+                            : !has_type      ? NoticeWish::either
+                            : type == "none" ? NoticeWish::without_address
+                                             : NoticeWish::with_address;
+  call.reply_ok();
+}
+
 // A server answers this, on one of the client's own connections.
 void ask_for_tracking_info(const Call& call) {
   const Login& login = call.client.login();
@@ -111,6 +135,8 @@ void run_client(const Call& call) {
     is_known ? call.reply_ok() : call.reply_error("ERR syntax error");
   } else if (verb == "capa") {
     call.reply_ok();
+  } else if (verb == "maint_notifications") {
+    words.size() > 2 ? ask_for_notices(call) : call.reply_arity("client|maint_notifications");
   } else if (verb == "help") {
     call.reply_help(kClientHelp);
   } else if (verb == "getredir") {

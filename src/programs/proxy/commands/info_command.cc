@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/version.h"
-#include "programs/proxy/commands/ask_workers.h"
+#include "programs/proxy/core/ask_workers.h"
 #include "programs/proxy/core/metrics_page.h"
 
 namespace banyan::proxy {

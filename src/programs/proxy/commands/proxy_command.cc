@@ -6,7 +6,8 @@
 #include <cmath>
 
 #include "base/number.h"
-#include "programs/proxy/commands/ask_workers.h"
+#include "programs/proxy/core/ask_workers.h"
+#include "programs/proxy/core/drain.h"
 
 namespace banyan::proxy {
 namespace {
@@ -17,7 +18,8 @@ constexpr const char* kProxyHelp[] = {
     "    Show the <count> keys (default 10) that clients use most now, each with its",
     "    requests per second, estimated from a sample of the last 10 seconds.",
     "DRAIN",
-    "    Report this proxy as unhealthy, so that new clients go elsewhere. It keeps serving.",
+    "    Report this proxy as unhealthy, so that new clients go elsewhere, and send the notice",
+    "    MOVING to the clients that have asked for it. The proxy keeps serving.",
     "RESUME",
     "    Undo DRAIN.",
     "HELP",
@@ -40,12 +42,12 @@ std::string hottest(std::span<const HotKeys::Rates> workers, std::size_t count) 
 
 void set_draining(const Call& call, bool is_draining) {
   PendingReply& pending = call.client.replies().begin();
-  call.client.worker().ask_all(
-      [is_draining](WorkerContext& worker) {
-        worker.set_draining(is_draining);
-        return std::string();
-      },
-      [&pending](std::span<const std::string>) { pending.on_reply("+OK\r\n"); });
+  WorkerContext& worker = call.client.worker();
+  if (is_draining)
+    return begin_drain(worker, Instant::max(), [&pending] { pending.on_reply(kOkReply); });
+  end_drain(worker, [&pending, &worker] {
+    pending.on_reply(worker.is_draining() ? "-ERR the proxy is shutting down\r\n" : kOkReply);
+  });
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/number.h"
-#include "programs/proxy/commands/ask_workers.h"
+#include "programs/proxy/core/ask_workers.h"
 
 namespace banyan::proxy {
 namespace {

@@ -40,6 +40,7 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
   deployment.login.protocol = access.protocol;
   deployment.login.database = access.database;
   deployment.login.reply_bound = reply_bound_;
+  deployment.has_outcome_codes = pool_->has_outcome_codes;
   deployment.tracking = access.tracking;
   deployment.durability = access.durability;
   if (access.has_own_login()) {

@@ -178,7 +178,8 @@ void Channels::expire() {
   for (const Waiting& waiting : late) {
     if (waiting.pending->is_awaited()) waiting.client->end_later();
     waiting.pending->on_failure(
-        {Error(Errc::err, "timed out waiting for the server to confirm the subscription" + reason),
+        {Error(Errc::timed_out,
+               "timed out waiting for the server to confirm the subscription" + reason),
          false});
   }
 }

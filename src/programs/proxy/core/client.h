@@ -24,6 +24,7 @@
 #include "commands/fieldsets.h"
 #include "programs/proxy/core/connection.h"
 #include "programs/proxy/core/login.h"
+#include "programs/proxy/core/open_receipts.h"
 #include "programs/proxy/core/reply_queue.h"
 #include "programs/proxy/core/request_input.h"
 #include "programs/proxy/core/subscriptions.h"
@@ -31,6 +32,9 @@
 #include "programs/proxy/core/transaction_state.h"
 
 namespace banyan::proxy {
+
+// What a client has said with CLIENT MAINT_NOTIFICATIONS. A successor process gets the number.
+enum class NoticeWish : std::uint8_t { no_notice, without_address, with_address, either };
 
 class Client {
  public:
@@ -90,12 +94,12 @@ class Client {
     std::size_t held_bytes = 0;
   };
   std::unique_ptr<Wait> wait;  // null unless the client is blocked
-  // The last blocking write, if it has ended without a server's reply. It may have taken an
-  // element, which the client gets if its next blocking write is the same.
-  struct Unanswered {
-    std::uint64_t fingerprint = 0;
-    std::uint64_t receipt_number = 0;  // 0 if there is no such command
-  } unanswered;
+  OpenReceipts open_receipts;
+  // Whether the client has asked for the notice MOVING, and whether it has got one (drain.h).
+  struct Notice {
+    NoticeWish wish = NoticeWish::no_notice;
+    bool is_sent = false;
+  } notice;
   commands::Fieldsets fieldsets;  // import_commands.h
 
  private:

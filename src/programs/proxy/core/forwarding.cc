@@ -94,7 +94,8 @@ PendingReply& begin_server_call(Client& client, const Request& request, std::siz
 }
 
 void follow_write(Client& client, PendingReply& reply, const client::CommandFacts* facts) {
-  if (client::may_write(facts)) client.replies().note_write_began(client.worker().loop().now());
+  reply.may_write = client::may_write(facts);
+  if (reply.may_write) client.replies().note_write_began(client.worker().loop().now());
   const Pool& pool = client.login().pool().pool();
   // This also applies while the client's backend has no hot values, because the client may return
   // to one that has them.

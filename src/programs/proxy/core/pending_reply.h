@@ -45,6 +45,7 @@ class alignas(64) PendingReply final : public client::Answer {
   bool is_settled = false;
   bool is_silent = false;                    // the client does not get this reply
   bool is_write = false;                     // see ReplyQueue::mark_as_write()
+  bool may_write = false;                    // the request may change something at a server
   bool is_observed = false;                  // `observation` is in use
   std::string bytes;                         // the reply, once it is settled
   std::unique_ptr<Observation> observation;  // allocated on first use, and then kept
@@ -82,7 +83,7 @@ class PendingReplies {
       *reply.observation = {};
     request_bytes_ -= reply.request_bytes;
     reply.queue = nullptr;
-    reply.is_settled = reply.is_silent = reply.is_write = false;
+    reply.is_settled = reply.is_silent = reply.is_write = reply.may_write = false;
     reply.ticket = {};
     reply.next = free_;
     free_ = &reply;

@@ -20,7 +20,8 @@ bool has_same_servers(const Pool& a, const Pool& b) {
          left.ejection == right.ejection && left.repeats_writes == right.repeats_writes &&
          is_same_login(left.login, right.login) &&
          is_same_login(left.sentinel_login, right.sentinel_login) && a.members == b.members &&
-         a.scheme == b.scheme && std::ranges::equal(left.origins, right.origins, is_same_origin);
+         a.has_outcome_codes == b.has_outcome_codes && a.scheme == b.scheme &&
+         std::ranges::equal(left.origins, right.origins, is_same_origin);
 }
 
 bool is_equal(const Pool& a, const Pool& b) {

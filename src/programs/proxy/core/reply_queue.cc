@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "programs/proxy/core/failure_text.h"
 
 namespace banyan::proxy {
 
@@ -15,8 +16,7 @@ void PendingReply::on_reply(Bytes reply) {
 
 void PendingReply::on_failure(const client::Failure& failure) {
   if (queue == nullptr) return owner.give_back(*this);
-  queue->settle(
-      *this, "-" + Error(Errc::err, std::string(failure.error.describe())).reply_line() + "\r\n");
+  queue->settle(*this, failure);
 }
 
 ReplyQueue::ReplyQueue(Connection& connection, const RequestInput& input, const Login& login)
@@ -70,9 +70,24 @@ void ReplyQueue::settle(PendingReply& reply, Bytes bytes) {
     --pending_writes_;
     note_write_answered();
   }
-  login_.pool().counters.usage.errors += bytes.starts_with('-') ? 1 : 0;
   if (is_observed_ && !account_for(reply, bytes.size())) [[unlikely]]
     bytes = login_.pool().too_large();
+  if (bytes.starts_with('-')) [[unlikely]]
+    return settle_error(reply, bytes);
+  pass_on(reply, bytes);
+}
+
+void ReplyQueue::settle(PendingReply& reply, const client::Failure& failure) {
+  settle(reply, encode_failure(login_.pool().pool(), failure));
+}
+
+void ReplyQueue::settle_error(PendingReply& reply, Bytes error) {
+  ++login_.pool().counters.usage.errors;
+  const std::string recoded = with_outcome_code(login_.pool(), error, reply.may_write);
+  pass_on(reply, recoded.empty() ? error : Bytes(recoded));
+}
+
+void ReplyQueue::pass_on(PendingReply& reply, Bytes bytes) {
   if (&reply != first_) {
     reply.bytes = bytes;
     reply.is_settled = true;

@@ -11,7 +11,7 @@
 //              while 1,024 requests or 1 MiB of requests are under way, or while the client has
 //              not read 256 KiB of replies.
 // Threads      Only the worker's thread uses it.
-// Failure      A failure to reach a server becomes an error reply. If more than
+// Failure      A failure to reach a server becomes an error reply (failure_text.h). If more than
 //              Connection::kUnreadMax bytes pile up, the client is evicted.
 #pragma once
 
@@ -99,6 +99,7 @@ class ReplyQueue {
 
   // ---- Replies and pushes.
   void settle(PendingReply& reply, Bytes bytes);
+  void settle(PendingReply& reply, const client::Failure& failure);
   bool accepts_pushes() const { return connection_.is_open() && !connection_.is_ending(); }
   // Passes the bytes to the connection at once, ahead of all pending replies.
   void push(Bytes encoded);
@@ -123,6 +124,8 @@ class ReplyQueue {
     request_bytes_ += request_bytes;
     return reply;
   }
+  [[gnu::cold]] void settle_error(PendingReply& reply, Bytes error);
+  void pass_on(PendingReply& reply, Bytes bytes);
   void release_first();
   void limit_unsent();
   void observe(PendingReply& reply, const Request& request);

@@ -131,6 +131,7 @@ std::string write_statistics(const Settings& settings, const Counters& sum,
                {"timestamp", facts.now / 1000},
                {"total_connections", ever},
                {"curr_connections", now}});
+  if (facts.is_draining) out.member("draining", 1);  // Twemproxy has no such field
   for (std::size_t i = 0; i < settings.pools.size(); ++i) {
     const Pool& pool = settings.pools[i];
     out.member(pool.name, [&](json::Writer& to) { write_pool_figures(to, pool, sum.pools[i]); });

@@ -45,6 +45,7 @@ struct ProcessFacts {
   std::string host;
   std::int64_t uptime_s = 0;
   UnixMs now = 0;
+  bool is_draining = false;
 };
 
 // Returns a JSON object followed by a line end.

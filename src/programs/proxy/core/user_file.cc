@@ -43,6 +43,10 @@ Result<SharedUsers> UserFile::read() const {
 std::string find_denial(const users::User& user, const Registry& registry,
                         std::span<const Bytes> words) {
   if (!user.is_limited) return {};
+  // No rule can name this command, which concerns only the client's own connection.
+  if (words.size() > 1 && equals_ignoring_case(words[0], "client") &&
+      equals_ignoring_case(words[1], "maint_notifications"))
+    return {};
   const commands::Found found = registry.resolve(words);
   // The command is unknown, as those of modules are, so its permissions cannot be checked.
   if (found.spec == nullptr)

@@ -11,6 +11,7 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -44,6 +45,14 @@ struct Common {
   std::unique_ptr<Topologies> topologies = {};
   std::unique_ptr<UserFile> user_file = {};  // null if the servers check the users
   SharedUsers users = {};                    // as read from the file at the start
+};
+
+// The time during which a proxy wants its clients to leave; see drain.h.
+struct Drain {
+  Instant began{};
+  UnixMs began_ms = 0;
+  Instant end = Instant::max();  // when the proxy begins to close connections
+  TimerId timer = TimerId::none;
 };
 
 // The clients and pools of a worker. Clients that were closed in this turn are still included.
@@ -110,9 +119,9 @@ class WorkerContext final : public ScriptStore {
   using OnAnswers = std::function<void(std::span<const std::string>)>;
   void ask_all(const Ask& ask, OnAnswers on_answers);
 
-  // Returns true after PROXY DRAIN, which applies to all workers.
-  bool is_draining() const { return is_draining_; }
-  void set_draining(bool is_draining) { is_draining_ = is_draining; }
+  // Set on all workers alike, by the functions of drain.h.
+  std::optional<Drain> drain;
+  bool is_draining() const { return drain.has_value(); }
 
  private:
   const Common& common_;
@@ -130,7 +139,6 @@ class WorkerContext final : public ScriptStore {
   std::vector<std::string> buffers_;
   std::vector<Bytes> words_;
   std::array<char, 64 * 1024> read_buffer_;
-  bool is_draining_ = false;
 };
 
 }  // namespace banyan::proxy

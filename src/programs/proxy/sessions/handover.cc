@@ -57,6 +57,7 @@ void Proxy::resume(Bytes state, std::unique_ptr<Stream> stream) {
   const auto id = static_cast<std::uint64_t>(parse_int(words[1]).value_or(0));
   Worker& worker = *workers_[id % workers_.size()];
   common_.meters->count_client();
+  stream->set_keep_alive(pool->keeps_alive ? kKeepAlive : 0s);
   worker.loop().post([&worker, id,
                       number = static_cast<std::size_t>(pool - settings_->pools.begin()),
                       state = std::string(state), stream = std::move(stream)]() mutable {
@@ -101,10 +102,7 @@ void Worker::end_hand_over() {
 void Worker::resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint64_t id,
                     Bytes state) {
   accept(pool, std::move(stream), id);
-  std::vector<Bytes> words;
-  resp::RequestParser parser;
-  (void)parser.parse(state, {.authenticated = true}, words);  // Proxy::resume() has validated it
-  resume_from_predecessor(sessions_.back()->client(), words);
+  resume_from_predecessor(sessions_.back()->client(), state);
 }
 
 }  // namespace banyan::proxy

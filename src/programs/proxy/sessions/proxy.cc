@@ -5,7 +5,15 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr std::chrono::seconds kKeepAlive{300};
+// A port in --drain-to would send the clients of one listener to another.
+Result<> check_drain_address(const Operation& operation, const std::vector<Pool>& pools) {
+  if (!operation.drain_to || operation.drain_to->port == 0 ||
+      (pools.size() == 1 && !pools[0].tls_listen))
+    return {};
+  return fail(
+      "--drain-to must not have a port, because the proxy listens at several addresses; each "
+      "client then keeps the port that it uses");
+}
 
 }  // namespace
 
@@ -26,6 +34,7 @@ Proxy::~Proxy() {
 }
 
 Result<> Proxy::start() {
+  TRY_DO(check_drain_address(common_.operation, settings_->pools));
   if (const std::string& path = common_.operation.acl_file; !path.empty()) {
     common_.user_file = std::make_unique<UserFile>(common_.env.files(), path);
     TRY(common_.users, common_.user_file->read());
@@ -81,6 +90,7 @@ void Proxy::accept(const PoolSockets& sockets, std::unique_ptr<Stream> stream) {
 }
 
 Result<Reload> Proxy::change(Settings settings) {
+  TRY_DO(check_drain_address(common_.operation, settings.pools));
   const auto next = std::make_shared<const Settings>(std::move(settings));
   Reload plan = plan_reload(*settings_, *next);
   if (plan.changes_nothing()) return plan;

@@ -52,6 +52,10 @@ class Proxy {
   void stop_listening() { sockets_.clear(); }
 
  private:
+  // An idle client is probed this often. Load balancers and firewalls forget a silent connection,
+  // some of them after four minutes.
+  static constexpr std::chrono::seconds kKeepAlive{60};
+
   // The listening sockets of one pool.
   struct PoolSockets {
     std::size_t pool = 0;

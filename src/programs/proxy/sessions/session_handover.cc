@@ -1,6 +1,7 @@
 #include "programs/proxy/sessions/session_handover.h"
 
 #include "base/number.h"
+#include "programs/proxy/core/request.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -19,11 +20,32 @@ std::string write_marked(char mark, const client::Words& command) {
   return word;
 }
 
-client::Words read_marked(Bytes word) {
+// Removes a command from `text`. If it does not begin with one, all of it is removed.
+std::vector<Bytes> take_command(Bytes& text) {
   std::vector<Bytes> command;
   resp::RequestParser parser;
-  (void)parser.parse(word.substr(1), {.authenticated = true}, command);
+  const bool is_whole =
+      parser.parse(text, {.authenticated = true}, command) == resp::RequestParser::Outcome::command;
+  text.remove_prefix(is_whole ? parser.consumed() : text.size());
+  return is_whole ? command : std::vector<Bytes>();
+}
+
+client::Words read_marked(Bytes word) {
+  word.remove_prefix(1);
+  const std::vector<Bytes> command = take_command(word);
   return {command.begin(), command.end()};
+}
+
+// A successor may be an earlier version, which would take an unknown word for a channel. It reads
+// only the first command of the state, so each newer part of the state is a further command.
+void resume_addition(Client& client, const std::vector<Bytes>& words) {
+  if (words.size() == 2 && words[0] == "notice" &&
+      parse_unsigned(words[1]).value_or(0) <= static_cast<unsigned>(NoticeWish::either))
+    client.notice.wish = static_cast<NoticeWish>(parse_unsigned(words[1]).value_or(0));
+  if (words.size() == 4 && words[0] == "receipt")
+    client.open_receipts.open({.fingerprint = parse_unsigned(words[1]).value_or(0),
+                               .caller = std::string(words[2]),
+                               .number = parse_unsigned(words[3]).value_or(0)});
 }
 
 Access read_access(Words words, std::uint64_t id) {
@@ -101,11 +123,19 @@ std::string describe_for_successor(Client& client) {
   }
   std::string out;
   resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
+  if (client.notice.wish != NoticeWish::no_notice)
+    resp::append_command(out, {"notice", std::to_string(static_cast<int>(client.notice.wish))});
+  for (const OpenReceipts::Receipt& each : client.open_receipts.all())
+    resp::append_command(out, {"receipt", std::to_string(each.fingerprint), each.caller,
+                               std::to_string(each.number)});
   return out;
 }
 
-void resume_from_predecessor(Client& client, Words words) {
+void resume_from_predecessor(Client& client, Bytes state) {
+  const std::vector<Bytes> first = take_command(state);
+  const Words words = first;
   if (words.size() < kFactWords) return client.close();
+  while (!state.empty()) resume_addition(client, take_command(state));
   ClientFacts& facts = client.connection().facts();
   facts.since -= read_number(words[2]) * 1ms;
   facts.name = words[3];

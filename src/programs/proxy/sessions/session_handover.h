@@ -11,7 +11,6 @@
 #include <string>
 
 #include "programs/proxy/core/client.h"
-#include "programs/proxy/core/request.h"
 
 namespace banyan::proxy {
 
@@ -19,9 +18,10 @@ namespace banyan::proxy {
 bool may_move(Client& client);
 // Returns true if the client can leave now.
 bool may_leave(Client& client);
-// Returns the words, encoded as a command.
+// Returns the words, encoded as a command. Further commands follow with optional parts of the
+// state.
 std::string describe_for_successor(Client& client);
 // Requires a new client.
-void resume_from_predecessor(Client& client, Words words);
+void resume_from_predecessor(Client& client, Bytes state);
 
 }  // namespace banyan::proxy

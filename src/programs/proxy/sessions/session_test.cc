@@ -104,7 +104,7 @@ TEST_F(SessionTest, replies_leave_in_the_order_of_the_requests) {
 TEST_F(SessionTest, a_late_reply_is_dropped_and_shifts_nothing) {
   EXPECT_EQ(ask("GET " + keys[0] + "\r\n"), "");
   world.run_for(1s);
-  EXPECT_TRUE(client.take().starts_with("-ERR no reply from ")) << client.received();
+  EXPECT_TRUE(client.take().starts_with("-UNCERTAIN no reply from ")) << client.received();
   ask("GET " + keys[0] + "\r\n");
   EXPECT_EQ(parsed(0, "$4\r\nlate\r\n"), "");
   EXPECT_EQ(parsed(0, "$3\r\nnew\r\n"), "$3\r\nnew\r\n");

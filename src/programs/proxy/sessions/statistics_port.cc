@@ -73,9 +73,11 @@ void StatisticsPort::accept(std::unique_ptr<Stream> stream) {
   peers_[number] = std::make_unique<Peer>(*this, number, std::move(stream));
   proxy_.count([this, number](const Settings& settings, const Counters& sum) {
     if (const auto peer = peers_.find(number); peer != peers_.end())
-      peer->second->respond(write_statistics(
-          settings, sum,
-          {.host = host_name_, .uptime_s = proxy_.uptime().count(), .now = env_.unix_ms()}));
+      peer->second->respond(write_statistics(settings, sum,
+                                             {.host = host_name_,
+                                              .uptime_s = proxy_.uptime().count(),
+                                              .now = env_.unix_ms(),
+                                              .is_draining = proxy_.main_worker().is_draining()}));
   });
 }
 

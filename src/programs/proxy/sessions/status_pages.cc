@@ -36,7 +36,9 @@ void StatusPages::answer(const http::Request& request, http::Server::Answer answ
   if (request.path == "/alive")
     return proxy_.main_worker().ask_all(
         [](WorkerContext&) { return std::string(); },
-        [answer = std::move(answer)](std::span<const std::string>) { answer({.body = "OK\n"}); });
+        [this, answer = std::move(answer)](std::span<const std::string>) {
+          answer({.body = proxy_.main_worker().is_draining() ? "OK\ndraining\n" : "OK\n"});
+        });
   answer(
       {.status = http::Status::not_found, .body = "The pages are /metrics, /health and /alive.\n"});
 }

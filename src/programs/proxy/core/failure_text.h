@@ -1,0 +1,24 @@
+// The replies by which the proxy says that it has no result for a request.
+//
+// Vocabulary   Such a reply has one of two *outcome codes*. After TRYAGAIN the request has not run
+//              and never will. After UNCERTAIN it may have run, wholly or in part. The code ERR is
+//              left to wrong requests, because some clients return it as an ordinary value. Only a
+//              pool without Pool::has_outcome_codes uses ERR for everything.
+// Threads      These are pure functions.
+#pragma once
+
+#include <string>
+
+#include "client/request.h"
+#include "programs/proxy/core/backends.h"
+
+namespace banyan::proxy {
+
+std::string encode_failure(const Pool& pool, const client::Failure& failure);
+
+// Two failures arrive in the form of an error reply: a server has refused the proxy's connection,
+// or the real reply was too large. Returns such a reply with its outcome code if the code that it
+// has would mislead the client, and an empty string otherwise.
+std::string with_outcome_code(const Backends& pool, Bytes error_reply, bool may_write);
+
+}  // namespace banyan::proxy
