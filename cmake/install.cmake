@@ -16,9 +16,10 @@ install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/banyan-sentinel  # a link to ban
   ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/banyan-restore  # and one to banyan-backup
   DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
 
-install(PROGRAMS ${PROJECT_SOURCE_DIR}/packaging/vip/check-proxy
+set(vip ${PROJECT_SOURCE_DIR}/packaging/vip)
+install(PROGRAMS ${vip}/check-proxy ${vip}/lvs-check-proxy ${vip}/prepare-director
   DESTINATION ${CMAKE_INSTALL_DATADIR}/banyan/vip COMPONENT programs)
-install(FILES ${PROJECT_SOURCE_DIR}/packaging/vip/keepalived.conf ${PROJECT_SOURCE_DIR}/packaging/vip/lvs.conf
+install(FILES ${vip}/keepalived.conf ${vip}/lvs.conf ${vip}/haproxy.cfg ${vip}/banyan-vip@.service
   DESTINATION ${CMAKE_INSTALL_DATADIR}/banyan/vip COMPONENT programs)
 
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/pages)  # unlike Ninja, Make does not create the folder of an output

@@ -9,6 +9,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION /usr/share/doc/banyan 
 install(PROGRAMS ${packaging}/new-instance ${packaging}/install-deployment DESTINATION /usr/lib/banyan ${system})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION /usr/share/doc/banyan ${system})
 install(FILES ${packaging}/logrotate DESTINATION /etc/logrotate.d RENAME banyan ${system})
+install(FILES ${packaging}/vip/banyan-vip@.service DESTINATION /lib/systemd/system ${system})
 set(conffiles "/etc/logrotate.d/banyan\n")
 
 # Each release of Debian has another, incompatible version of these two, so the package has its own copies.
@@ -47,10 +48,13 @@ set(others "# Wrong settings stay wrong.
 RestartPreventExitStatus=2
 # It need not wait for servers that do not answer.
 TimeoutStopSec=10")
-set(proxy "
-# Another process takes its place, with its clients.
-ExecReload=/bin/sh -c 'kill -USR1 $MAINPID'
-NotifyAccess=all")
+set(proxy [[
+
+# Another process takes its place, with its clients. The reload has succeeded when that process has reported to systemd.
+ExecReload=+/bin/sh -c 'kill -USR1 $MAINPID && for attempt in $$(seq 100); do sleep 0.1; \
+  [ "$$(systemctl show -P MainPID %n)" = $MAINPID ] || exit 0; done; \
+  echo "no new process has taken over; the old one still serves" >&2; exit 1'
+NotifyAccess=all]])
 set(dashboard "
 # It reads its certificates again.
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'")
@@ -122,7 +126,7 @@ set(CPACK_DEBIAN_BANYAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_DEPENDS "adduser")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "redis-tools, logrotate")
-set(CPACK_DEBIAN_BANYAN_PACKAGE_SUGGESTS "librdkafka1")
+set(CPACK_DEBIAN_BANYAN_PACKAGE_SUGGESTS "librdkafka1, keepalived, nftables, haproxy")
 set(CPACK_DEBIAN_BANYAN_DESCRIPTION "in-memory data store that speaks Redis's protocols
 Banyan is built for high availability. Clients, configuration files, data
 files and replication links of Redis work with it unchanged.
