@@ -24,7 +24,8 @@ After=multi-user.target
 [Service]
 Environment=PYTHONUNBUFFERED=1 PYTHONPATH=/proof/tests
 ExecStart=/bin/sh -c 'exec <>/dev/ttyS1 >&0 2>&0; stty raw -echo; mount -r /dev/vdb /proof; \\
-  echo {END}0; while read -r line; do bash -ec "$$line" </dev/null; printf "\\\\n{END}$$?\\\\n"; done'
+  echo {END}0; while read -r line; do bash -ec "$$line" </dev/null; \\
+  printf "\\\\n{END}$$?\\\\n"; done'
 """
 PREPARE = ("mkdir /proof; echo guest >/etc/hostname; echo 127.0.0.1 localhost guest >/etc/hosts; "
            "mktirfs -o /initrd -m no -M no "

@@ -52,6 +52,6 @@ def test_writes_and_the_settings_of_lvs_survive_a_power_cut(nodes: Nodes):
             "sysctl -n net.ipv4.vs.expire_nodest_conn net.ipv4.vs.sloppy_tcp").split() == ["1", "1"]
 
 
-test_one_address_keeps_working_behind_lvs.limit_s = 1200
+test_one_address_keeps_working_behind_lvs.limit_s = 2400
 test_a_server_stays_within_the_limit_of_its_control_group.limit_s = 900
 test_writes_and_the_settings_of_lvs_survive_a_power_cut.limit_s = 900

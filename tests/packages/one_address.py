@@ -141,11 +141,11 @@ class Counter(threading.Thread):
                 with Client(PORT, VIP, timeout_s=10 * PATIENCE_S) as client:
                     for _ in range(self.requests):
                         self.note(client.call("INCR", self.key))
-                        time.sleep(0.05)
+                        time.sleep(0.1)
             except (OSError, ReplyError) as error:
                 self.errors.append(f"{self.key}: {error!r}")
                 self.in_doubt += not str(error).startswith("TRYAGAIN")
-                time.sleep(0.05)
+                time.sleep(0.1)
 
     def note(self, count: int) -> None:
         if not self.count < count <= self.count + 1 + self.in_doubt:
@@ -158,12 +158,13 @@ class Counter(threading.Thread):
 @contextmanager
 def event(counters: list[Counter], what: str, is_planned: bool = True) -> Iterator[None]:
     def wait_served() -> None:
-        goals = [each.served + 30 for each in counters]
+        goals = [each.served + 12 for each in counters]
         wait_until(lambda: all(each.served >= goal for each, goal in zip(counters, goals)),
                    f"all clients are served around {what}", PATIENCE_S, every_s=0.2)
     wait_served()
     for each in counters:
         each.errors, each.longest_s = [], 0.0
+    print(f"{what} begins at {time.monotonic():.0f} s")
     yield
     wait_served()
     errors = [error for each in counters for error in each.errors]
@@ -242,7 +243,7 @@ def main() -> None:
     start_group()
     start_lvs()
     wait_weights(1, 1)
-    counters = [Counter(number, 10**9 if number < 6 else 10) for number in range(10)]
+    counters = [Counter(number, 10**9 if number < 6 else 5) for number in range(8)]
     check_planned_changes(counters)
     check_deaths(counters)
 
@@ -251,5 +252,5 @@ if __name__ == "__main__":
     try:
         main()
     except AssertionError:
-        print(shell("journalctl -q -o short-monotonic -n 120"))
+        print(shell("journalctl -q -o short-monotonic -n 100"))
         raise

@@ -5,6 +5,7 @@ import time
 from contextlib import suppress
 from contextlib import nullcontext
 
+from lib import switches
 from lib.net import Machine, Network
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.ports import free_port
@@ -319,3 +320,19 @@ def test_writes_need_a_majority_of_sentinels_as_long_as_leases_are_wanted(nodes:
 
 for test in [value for name, value in list(globals().items()) if name.startswith("test_")]:
     test.limit_s = 180
+
+
+def test_a_primary_hands_over_at_a_shutdown_once_its_sentinels_give_leases_again(nodes: Nodes):
+    data = switches.start_data(nodes)
+    sentinels = [switches.start_sentinel(nodes, data[0]) for _ in range(3)]
+    wait_until(lambda: switches.are_of_one_mind(sentinels), "all know all", 60)
+    data[0].call("CONFIG", "SET", "primary-lease", 1000)
+    wait_until(lambda: "holds a lease" in data[0].log(), "it has a lease", 30)
+    for each in sentinels:
+        each.stop()
+    wait_until(lambda: "NOREPLICAS" in data[0].error_of("SET", "k", "v"), "the lease has ended")
+    for each in sentinels:
+        each.launch("--sentinel")
+    wait_until(lambda: data[0].call("CLIENT", "LIST").count(b"-cmd ") == 3, "they are back", 30)
+    assert data[0].stop() == 0
+    assert "No replica has taken over" not in data[0].log()

@@ -9,6 +9,8 @@ namespace banyan::node {
 namespace {
 
 constexpr Duration kElectionTime = 1500ms;  // for the Sentinels, until their order arrives
+// A primary cannot hand over without a lease, which Sentinels withhold just after their start.
+constexpr Duration kLeaseTime = 3s;
 
 }  // namespace
 
@@ -33,20 +35,24 @@ void Departure::begin(Task over) {
     return over();
   node_.logger().notice("Asking the Sentinels to promote a replica before shutting down.");
   over_ = std::move(over);
-  begun_at_ = node_.main_worker().loop().now();
-  announce(true);
+  begun_at_ = asked_at_ = node_.main_worker().loop().now();
+  announce(!node_.policy().lease.is_over(begun_at_));
 }
 
 void Departure::tick() {
   if (!over_) return;
-  const Duration waited = node_.main_worker().loop().now() - begun_at_;
+  const Instant now = node_.main_worker().loop().now();
   const Replication& ours = node_.replication();
-  const bool goes_on = ours.failover().core().is_on()
-                           ? waited < node_.settings().process.shutdown_timeout
-                           : !ours.is_replica() && waited < kElectionTime;
-  if (!goes_on) return end();
-  // A Sentinel that was connecting has missed the first announcement.
-  if (!ours.failover().core().is_on()) node_.on_role();
+  if (ours.failover().core().is_on()) {
+    if (now - begun_at_ >= node_.settings().process.shutdown_timeout) end();
+    return;
+  }
+  const bool has_lease = !node_.policy().lease.is_over(now);
+  if (!has_lease && now - begun_at_ < kLeaseTime && has_successor()) asked_at_ = now;
+  if (ours.is_replica() || now - asked_at_ >= kElectionTime) return end();
+  // The Sentinels try once for each announcement, so it is withdrawn while they would be refused.
+  if (has_lease != ours.failover().is_wanted()) return announce(has_lease);
+  node_.on_role();  // a Sentinel that was connecting has missed the announcement
 }
 
 void Departure::end() {

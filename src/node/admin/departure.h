@@ -28,7 +28,7 @@ class Departure {
 
   Node& node_;
   Task over_;  // null: the node stays
-  Instant begun_at_{};
+  Instant begun_at_{}, asked_at_{};
 };
 
 }  // namespace banyan::node
