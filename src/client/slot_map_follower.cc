@@ -15,8 +15,11 @@ using topology::SlotMap;
 
 namespace {
 
+// After a broken connection, the server must confirm the map again before it gets more commands. It
+// may have restarted without its data, and keys that no map accounts for would prevent a new one.
 bool may_be_used(const Server& primary, Instant now) {
-  return primary.leased_until > now || primary.checks_until > now;
+  const Instant until = std::max(primary.leased_until, primary.checks_until);
+  return until > now && until - SlotLeases::kLease >= primary.broke_at;
 }
 
 // A primary that returns one of these errors still serves reads. That is not true of a primary that

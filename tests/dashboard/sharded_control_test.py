@@ -210,7 +210,10 @@ def test_groups_that_are_set_up_again_get_a_map_that_a_running_proxy_follows(nod
     for group in groups:
         group.kill()
         group.start()
+    busy = proxy.client(timeout_s=WITHIN_S)  # its writes must wait for the new map
+    busy.send("MSET", *(word for number in range(20) for word in (f"early{number}", 1)))
     wait_until(lambda: all(group.call("EXISTS", MAP) for group in groups), "the proxy reports")
+    assert [group.call("DBSIZE") for group in groups] == [1, 1]
     _, fresh = start_groups(nodes, *groups)
     late.resume()
     for each in (proxy, late, fresh):

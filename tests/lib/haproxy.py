@@ -32,7 +32,7 @@ def supplied_file(servers: list[Node], password: str = "") -> str:
     """The packaged file for three servers, without the lines that need root or syslog."""
     text = (ROOT / "packaging/vip/haproxy.cfg").read_text()
     text = re.sub(r"^  (user|group|log) .*\n", "", text, flags=re.MULTILINE)
-    text = text.replace("10.0.0.10:6379", "ADDRESS").replace("maxconn 10000", "maxconn 200")
+    text = text.replace("10.0.0.10:6379", "ADDRESS").replace("maxconn 8000", "maxconn 200")
     for number, server in enumerate(servers):
         text = text.replace(f"10.0.0.{21 + number}:6379", server.address)
     return text.replace("# tcp-check", "tcp-check").replace("PASSWORD", password) if password \

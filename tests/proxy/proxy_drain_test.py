@@ -78,6 +78,24 @@ def test_a_client_is_not_told_while_it_has_state_that_it_would_lose(nodes: Nodes
     assert watching.read_push()[0] == blocked.read_push()[0] == b"MOVING"
 
 
+def test_a_client_is_not_told_if_it_would_return_to_another_database(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    by_application, by_handshake, later = (asking(proxy) for _ in range(3))
+    by_application.call("SELECT", 3)
+    for client in (by_handshake, later):
+        client.call("CLIENT", "SETINFO", "LIB-NAME", "library")
+    later.call("SET", "key", 1)
+    for client in (by_handshake, later):
+        client.call("SELECT", 3)
+    for _ in range(2):
+        proxy.call("PROXY", "DRAIN")
+        assert by_handshake.read_push()[0] == b"MOVING"
+        assert not has_notice(by_application) and not has_notice(later)
+        before = int(proxy.info("server")["process_id"])
+        replace(proxy)
+        wait_until(lambda: not os.path.exists(f"/proc/{before}/exe"), "all have moved", 30)
+
+
 def test_no_address_is_made_up(nodes: Nodes):
     proxy = start_proxy(nodes, url_of(nodes.banyan()))
     needy, content = asking(proxy, "internal-ip"), asking(proxy)

@@ -147,7 +147,8 @@ options::Section operation_options(Operation& operation) {
            .value = "HOST[:PORT]",
            .help = "The address to which the notice MOVING sends clients while the proxy "
                    "drains. Some clients keep it for good, so give that of the load balancer. "
-                   "The default port is the one to which a client has connected.",
+                   "The default port is the one to which a client has connected, and the only "
+                   "one allowed if the proxy listens at several addresses.",
            .set = store_drain_address(operation.drain_to)},
           {.name = "--no-coalescing",
            .help = "Never delay a request. By default, a worker with many busy clients sleeps "

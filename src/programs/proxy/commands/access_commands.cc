@@ -125,6 +125,9 @@ void run_select(const Call& call) {
     return call.reply_error("ERR DB index is out of range");
   Access access = call.client.login().access();
   access.database = *database;
+  if (std::exchange(call.client.notice.is_in_handshake, false) &&
+      call.client.replies().write_began() == Instant())
+    call.client.notice.database = *database;
   change_access(call.client, access, kOkReply, false);
 }
 

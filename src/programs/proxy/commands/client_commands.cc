@@ -38,6 +38,7 @@ void set_client_fact(const Call& call) {
       return call.reply_error(fmt::format("ERR Unrecognized option '{}'", words[2]));
     if (!is_client_name(value)) return call.reply_bad_name(lower(words[2]));
     (is_library ? facts.library : facts.library_version) = value;
+    call.client.notice.is_in_handshake = true;
   }
   call.reply_ok();
 }
@@ -91,6 +92,8 @@ void ask_for_notices(const Call& call) {
         "or none");
   if (mode == "on" && call.protocol() != 3)
     return call.reply_error("ERR CLIENT MAINT_NOTIFICATIONS needs RESP3 (HELLO 3)");
+  call.client.notice.is_in_handshake = false;
+  call.client.notice.database = call.client.login().access().database;
   call.client.notice.wish = mode == "off"    ? NoticeWish::no_notice
                             : !has_type      ? NoticeWish::either
                             : type == "none" ? NoticeWish::without_address

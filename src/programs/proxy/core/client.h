@@ -99,7 +99,15 @@ class Client {
   struct Notice {
     NoticeWish wish = NoticeWish::no_notice;
     bool is_sent = false;
+    // Some libraries send CLIENT SETINFO and then SELECT after the wish, for each new connection.
+    bool is_in_handshake = false;
+    std::int64_t database = 0;  // that the library would select on a new connection
   } notice;
+  // A library that moves does not repeat a SELECT of the application, which would then go on in the
+  // wrong database.
+  bool is_willing_to_move() const {
+    return notice.wish != NoticeWish::no_notice && notice.database == login_.access().database;
+  }
   commands::Fieldsets fieldsets;  // import_commands.h
 
  private:

@@ -25,7 +25,7 @@ Duration latest_round(const Drain& drain, Instant now) {
 }
 
 bool wants_notice(Client& client) {
-  return client.notice.wish != NoticeWish::no_notice && client.connection().is_open() &&
+  return client.is_willing_to_move() && client.connection().is_open() &&
          client.login().protocol() == 3 && !client.is_subscriber();
 }
 

@@ -7,7 +7,8 @@
 //               Each round is for the clients that were connected when it began, so a client that
 //               is sent back here is told again later.
 // Invariants    A connection gets one notice in each drain. It gets none while it is subscribed,
-//               blocked or in a transaction, because the libraries would drop that state.
+//               blocked, in a transaction or in a database that the application has selected,
+//               because the libraries would drop that state.
 // Threads       Any worker's thread may call these with its own context, and gets the callback.
 #pragma once
 

@@ -123,7 +123,7 @@ std::string describe_for_successor(Client& client) {
   }
   std::string out;
   resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
-  if (client.notice.wish != NoticeWish::no_notice)
+  if (client.is_willing_to_move())
     resp::append_command(out, {"notice", std::to_string(static_cast<int>(client.notice.wish))});
   for (const OpenReceipts::Receipt& each : client.open_receipts.all())
     resp::append_command(out, {"receipt", std::to_string(each.fingerprint), each.caller,
@@ -147,6 +147,7 @@ void resume_from_predecessor(Client& client, Bytes state) {
   Access access = read_access(words, facts.id);
   access.pin = client.login().pool().pool().pin_of(words[11]);
   client.enter(access);
+  client.notice.database = access.database;
   if (client.login().access().is_tracking()) client.tracking().on_forgotten();
   if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
   for (const Bytes word : words.subspan(kFactWords)) {
