@@ -13,16 +13,16 @@ def test_one_address_keeps_working_behind_lvs(nodes: Nodes):
 
 
 def test_a_server_stays_within_the_limit_of_its_control_group(nodes: Nodes):
-    fill = 'for i = 1, 100 do redis.call("SETRANGE", ARGV[1] .. ":" .. i, 10000, "x") end'
+    fill = ("local n = redis.call('DBSIZE') "
+            "for i = 1, 100 do redis.call('SETRANGE', n + i, 10000, 'x') end")
     with Guest(nodes.folder) as guest:
         guest.shell(f"{INSTALL}; systemctl set-property banyan MemoryMax=200M MemorySwapMax=0; "
                     "echo maxmemory-auto yes >>/etc/banyan/banyan.conf; systemctl restart banyan")
         process = guest.shell("systemctl show -P MainPID banyan")
-        replies = guest.shell(f"for n in $(seq 400); do echo \"EVAL '{fill}' 0 $n\"; done | "
-                              "redis-cli")
-        assert "OOM command not allowed" in replies, replies
-        assert int(guest.shell("redis-cli DBSIZE")) > 5000
-        assert guest.shell("redis-cli SAVE") == "OK"
+        replies = guest.shell(f'redis-cli --raw -r 400 EVAL "{fill}" 0 | uniq')
+        assert "OOM command not allowed" in replies, replies[-500:]
+        assert int(guest.shell("redis-cli --raw DBSIZE")) > 5000
+        assert guest.shell("redis-cli --raw SAVE") == "OK"
         assert guest.shell("systemctl show -P MainPID banyan") == process
         assert "oom_kill 0" in guest.shell(
             "cat /sys/fs/cgroup/system.slice/banyan.service/memory.events")
@@ -40,11 +40,11 @@ def test_writes_and_the_settings_of_lvs_survive_a_power_cut(nodes: Nodes):
             ">/etc/systemd/system/keepalived.service.d/card.conf; "
             "systemctl enable banyan-proxy banyan-vip@10.0.0.10; sync")
         for _ in range(2):
-            lines = guest.lines("stdbuf -oL redis-cli -r 1000000 INCR count")
+            lines = guest.lines("stdbuf -oL redis-cli --raw -r 1000000 INCR count")
             acknowledged = [int(next(lines)) for _ in range(300)][-1]
             guest.cut_power()
             guest.boot()
-            assert int(guest.shell("redis-cli -p 6390 GET count")) >= acknowledged
+            assert int(guest.shell("redis-cli --raw -p 6390 GET count")) >= acknowledged
         assert "10.0.0.10/32" in guest.shell("ip address show dev lo")
         assert guest.shell("sysctl -n net.ipv4.conf.all.arp_ignore") == "1"
         assert guest.shell(

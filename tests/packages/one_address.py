@@ -210,7 +210,7 @@ def check_planned_changes(counters: list[Counter]) -> None:
     for _ in range(2):
         old = leader()
         (other,) = set(DIRECTORS) - {old}
-        wait_known(other, old)
+        wait_known(other)
         with event(counters, "a planned change of director"):
             shell(f"systemctl stop {units_of(old)}")
             wait_until(lambda: leader() == other, "the other director leads", PATIENCE_S)
@@ -218,18 +218,19 @@ def check_planned_changes(counters: list[Counter]) -> None:
         wait_weights(1, 1)
 
 
-def wait_known(standby: str, active: str) -> None:
+def wait_known(director: str) -> None:
     """A director that has just started learns of the busy connections within ten seconds."""
-    def connections(host: str) -> set[str]:
-        return set(re.findall(r"ESTABLISHED +(\S+)", shell(f"ip netns exec {host} ipvsadm -Lnc")))
-    open_now = connections(active)
-    wait_until(lambda: open_now & connections(active) <= connections(standby),
-               "the directors have the same table", PATIENCE_S, every_s=1)
+    def clients(command: str) -> set[str]:
+        return set(re.findall(r"10\.0\.0\.2:\d+", shell(command)))
+    list_open = f"ss -Htn state established dst {VIP}"
+    earlier = clients(list_open)
+    wait_until(lambda: earlier & clients(list_open) <= clients(
+        f"ip netns exec {director} ipvsadm -Lnc"), f"{director} knows all", PATIENCE_S, every_s=1)
 
 
 def check_deaths(counters: list[Counter]) -> None:
     (standby,) = set(DIRECTORS) - {leader()}
-    wait_known(standby, leader())
+    wait_known(standby)
     with event(counters, "the death of a director", is_planned=False):
         cut_power(leader())
     with event(counters, "the death of a proxy's machine", is_planned=False):
