@@ -61,6 +61,7 @@ class PoppingWorker(Client):
             self.added += 1
             self.route.call(duty, "RPUSH", key, self.added)
             self.job, self.is_excused = b"%d" % self.added, False
+            self.journal.result.writes += 1
         began = time.monotonic()
         try:
             popped = self.route.call(duty, "BLPOP", key, 0.2)
