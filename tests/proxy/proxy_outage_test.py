@@ -274,9 +274,10 @@ def test_a_script_exists_for_as_long_as_it_can_be_run(nodes: Nodes):
 
 
 def test_no_failure_has_the_code_of_a_wrong_request(nodes: Nodes):
-    servers = [nodes.banyan(), nodes.banyan()]
-    proxy = start_proxy(nodes, *map(url_of, servers), "--timeout", "1000")
+    servers, proxy = ring(nodes, "--timeout", "1000")  # which places keys whatever the ports are
     pairs = [word for number in range(20) for word in (f"key{number}", 1)]
+    assert proxy.call("MSET", *pairs) == "OK"
+    assert all(server.call("DBSIZE") > 0 for server in servers)
     servers[0].call("CONFIG", "SET", "maxmemory", 1)
     assert proxy.error_of("MSET", *pairs).startswith("UNCERTAIN 1 of 2 servers failed, the others")
     client = proxy.client(timeout_s=30)
