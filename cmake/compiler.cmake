@@ -4,7 +4,9 @@ if(CCACHE)
   # Depend mode spares a second run of the preprocessor; ccache demands the sloppiness for cmake/parsed_headers.cmake.
   # What was compiled in one clone serves every other: paths count from the source folder.
   # With huge pages for what they allocate, the compilers spend half as long in the kernel.
+  # ccache leaves a path after -Xclang absolute, so it is told to ignore that of the parsed headers. Their sum still counts.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+    "CCACHE_IGNOREOPTIONS=-Xclang ${CMAKE_BINARY_DIR}/CMakeFiles/*"
     CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
 endif()
 
