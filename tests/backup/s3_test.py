@@ -1,4 +1,5 @@
 """Backups in S3: credentials, large objects, and kills of everything that takes part."""
+import itertools
 import os
 import random
 import threading
@@ -24,11 +25,13 @@ IS_SOAK = bool(os.environ.get("BANYAN_SOAK"))
 
 
 class TokenService(BaseHTTPRequestHandler):
-    """Gives the reader's credentials for one token."""
+    """Gives the reader's credentials for one token, but only to every third request."""
+    requests = itertools.count(1)
 
     def do_POST(self):
         asked = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
         is_right = asked["WebIdentityToken"] == ["a+token"] and asked["RoleArn"] == ["arn:role/x"]
+        is_right &= next(self.requests) % 3 == 0
         self.send_response(200 if is_right else 400)
         self.end_headers()
         self.wfile.write((f"<AccessKeyId>reader</AccessKeyId><SecretAccessKey>{secret_of('reader')}"

@@ -246,6 +246,25 @@ def test_a_public_key_takes_backups_and_a_key_refuses_plain_ones(nodes: Nodes):
     assert last.name in readers[0].fail("verify") and last.name in plain.listing()["problems"][0]
 
 
+def test_the_key_file_of_the_service_restores_the_latest_state(nodes: Nodes):
+    source, path = peers.start(nodes, "banyan"), nodes.folder / "keys"
+    first, second, third = (new_key(nodes, name).read_text() for name in "abc")
+    path.write_text(first)
+    destination = Destination(nodes, "", "--key-file", path)
+    recorder = Recorder(destination, url(source), *QUICK, *YEARLY)
+    recorder.wait_stored()
+    changes = ((second + first, 2), (second, 2), (third + second, 3))
+    for number, (keys, backups) in enumerate(changes):
+        path.write_text(keys)
+        recorder.process.send_signal(signal.SIGHUP)
+        recorder.wait_logged("reloading the settings", number + 1)
+        recorder.wait_logged("is stored", backups)
+        source.call("SET", "k", f"value{number}")
+        recorder.wait_stored()
+        assert f"value{number}".encode() in destination.snapshot()
+    assert len(destination.states()) == 3 and "cannot be continued" not in recorder.log()
+
+
 def test_what_root_writes_belongs_to_the_owner_of_the_folder(nodes: Nodes):
     source, home = peers.start(nodes, "banyan"), nodes.folder / "home"
     home.mkdir()

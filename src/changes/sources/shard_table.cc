@@ -111,6 +111,14 @@ void ShardTable::add_new(const std::vector<ClusterNode>& nodes) {
 std::vector<std::string> ShardTable::update(const std::vector<ClusterNode>& nodes, Instant now) {
   if (!has_all_) shards_.try_emplace("");
   std::vector<std::string> gone;
+  // A new node is a primary without slots until it joins a shard, which it may soon lead.
+  std::erase_if(shards_, [&](const auto& each) {
+    const auto node = std::ranges::find(nodes, each.second.node, &ClusterNode::id);
+    const bool has_joined = has_all_ && each.second.replicas.empty() && node != nodes.end() &&
+                            !node->primary_id.empty();
+    if (has_joined) gone.push_back(each.first);
+    return has_joined;
+  });
   for (auto& [name, shard] : shards_) {
     if (const ClusterNode* const primary = find_primary(shard, nodes)) {
       assign(shard, *primary, nodes);

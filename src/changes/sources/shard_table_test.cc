@@ -46,6 +46,13 @@ TEST(ShardTable, a_shard_keeps_its_name_through_a_failover_and_an_outdated_list)
   EXPECT_EQ(update(table, before), "a=r b=b ");
 }
 
+TEST(ShardTable, a_new_node_that_joins_a_shard_and_leads_it_does_not_count_twice) {
+  ShardTable table(true);
+  EXPECT_EQ(update(table, primary("a", 1, "0-9") + primary("n", 0, "")), "a=a n=n ");
+  EXPECT_EQ(update(table, primary("a", 1, "0-9") + replica("n", "a")), "a=a -n");
+  EXPECT_EQ(update(table, replica("a", "n") + primary("n", 2, "0-9")), "a=n ");
+}
+
 TEST(ShardTable, a_shard_that_has_given_its_slots_away_does_not_follow_their_owner) {
   for (const bool has_all : {true, false}) {
     ShardTable table(has_all);

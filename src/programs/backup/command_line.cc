@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "base/number.h"
+#include "base/take_until.h"
 #include "client/url.h"
 #include "options/address.h"
 #include "options/parse.h"
@@ -125,6 +127,16 @@ options::Section verifying_options(CommandLine& told) {
                        .set = options::assign(told.replays, true)}}};
 }
 
+Result<> add_slots(changes::SlotRuns& slots, const options::Given& given) {
+  Bytes rest = given.value();
+  const auto first = parse_unsigned(take_until(rest, '-'));
+  const auto last = given.value().contains('-') ? parse_unsigned(rest) : first;
+  if (!first || !last || *first > *last || *last >= topology::Placement::kClusterSlots)
+    return given.refuse("expected slots from 0 to 16383, as in 0-5460");
+  slots.emplace_back(*first, *last);
+  return {};
+}
+
 options::Section restoring_options(Variables& into) {
   CommandLine& told = into.told;
   return {
@@ -152,6 +164,10 @@ options::Section restoring_options(Variables& into) {
                    "minutes ago', or in seconds since 1970. With 'latest', the latest state is "
                    "restored even if the source had lost its data.",
            .set = store_until(into)},
+          {.name = "--or-earlier",
+           .help =
+               "If the time of --until cannot be restored, take the last one before it that can.",
+           .set = options::assign(told.accepts_earlier, true)},
           {.name = "--key",
            .value = "PATTERN",
            .help = "Restore only the keys that match this pattern, and no functions. The option "
@@ -166,6 +182,11 @@ options::Section restoring_options(Variables& into) {
              told.extraction.filter.databases.insert(number);
              return {};
            }},
+          {.name = "--slots",
+           .value = "FIRST-LAST",
+           .help = "Restore only the keys of these slots, such as those of a lost shard, and no "
+                   "functions. The option may be repeated.",
+           .set = std::bind_front(add_slots, std::ref(told.extraction.slots))},
       }};
 }
 

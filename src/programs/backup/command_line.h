@@ -40,6 +40,7 @@ struct CommandLine {
 
   std::string directory{}, file_name{};
   std::optional<UnixMs> until{};
+  bool accepts_earlier = false;  // than `until`
   bool insists_on_latest = false, allows_eviction = false;
   ExtractionOptions extraction{};
   bool replaces = false, keeps_existing = false, is_dry = false;

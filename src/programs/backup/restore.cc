@@ -60,8 +60,9 @@ std::string result_as_json(const Plan& plan, const Extracted& totals, const Live
 
 Result<> report(const CommandLine& told, const Extracted& totals, Bytes result) {
   TRY_DO(print_result(result));
-  if (totals.keys == 0 && !told.extraction.filter.checksum().empty())
-    return fail("no key matches --key and --database");
+  if (totals.keys == 0 && told.extraction.is_partial())
+    return fail(told.extraction.slots.empty() ? "no key matches --key and --database"
+                                              : "no key of these slots is selected");
   if (totals.left_out == 0) return {};
   return fail(fmt::format("{} keys and commands were left out", totals.left_out));
 }
@@ -183,6 +184,14 @@ std::string temporary_directory() {
 }
 
 Result<> restore(const Repository& repository, const CommandLine& told) {
+  if (told.accepts_earlier && told.until) {
+    TRY(const Catalog whole, read_catalog(repository.destination));
+    CommandLine exact = told;
+    exact.accepts_earlier = false;
+    for (const TimeRange& range : whole.ranges())
+      if (range.from <= *told.until) exact.until = std::min(range.to, *told.until);
+    return restore(repository, exact);
+  }
   TRY(const Catalog catalog, read_catalog_for_time(repository.destination, told.until));
   const Result<Plan> plan = make_plan(repository, catalog, told.until);
   if (!plan) return explain_refusal(repository, told, plan.error());

@@ -93,6 +93,34 @@ Result<RecordedState> read_last_state(const Repository& repository, const Catalo
   return last;
 }
 
+// Fails with Errc::no_auth unless one of these identities opens each snapshot of the backup.
+Result<> check_bases_open(const Repository& repository, const Backup& backup,
+                          const Identities& identities) {
+  constexpr std::size_t kHeaderBytesMax = std::size_t{32} << 10U;
+  for (const Base& base : backup.bases) {
+    if (!is_encrypted(base.object)) continue;
+    TRY(const std::string start, repository.destination.read(base.object, 0, kHeaderBytesMax));
+    TRY_DO(AgeDecryptor(identities, [](Bytes) { return Result<>(); }).add(start));
+  }
+  return {};
+}
+
+// A log is of no use without its snapshots. After a change of the key, a new backup is taken at
+// once, so that the latest state does not depend on the former key.
+Result<> check_key(const Repository& repository, const Backup& backup) {
+  const Identities& all = repository.keys.identities;
+  if (all.empty()) return {};
+  const Result<> opened = check_bases_open(repository, backup, all);
+  if (!opened && opened.error().code() == Errc::no_auth)
+    return fail("warning: no key in the file opens the last backup, nor perhaps the earlier ones");
+  TRY_DO(opened);
+  if (all.size() > 1 && !check_bases_open(repository, backup, {all.front()})) {
+    repository.console.say("the key has changed, so a full backup is taken");
+    repository.console.wants_backup = true;
+  }
+  return {};
+}
+
 Result<> resume_log(const Repository& repository, const Catalog& catalog, const Applicant& source,
                     Start& start) {
   const SegmentEntry& last = catalog.segments.back();
@@ -105,6 +133,7 @@ Result<> resume_log(const Repository& repository, const Catalog& catalog, const 
       (backup->source != source.name || has_ambiguous_address(source) || backup->open_break))
     return fail("--new-source was given");
   TRY_DO(catalog.check_continuable(*backup));
+  TRY_DO(check_key(repository, *backup));
   start.backup = *backup;
   start.stretches = std::move(segment.stretches);
   return {};

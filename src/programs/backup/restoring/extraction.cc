@@ -69,9 +69,16 @@ class Extraction {
              return filter_.wants_key({command.database, word});
            });
   }
+  bool is_in_wanted_slot(Bytes key) const {
+    return options_.slots.empty() ||
+           std::ranges::any_of(options_.slots,
+                               [slot = topology::slot_of(key, slots_)](const auto& run) {
+                                 return run.first <= slot && slot <= run.second;
+                               });
+  }
   bool is_wanted(std::uint64_t database, Bytes key) const {
     return filter_.wants_key({static_cast<std::int64_t>(database), key}) &&
-           !topology::is_control_key(key);
+           is_in_wanted_slot(key) && !topology::is_control_key(key);
   }
 
   const Repository& repository_;
@@ -105,11 +112,11 @@ Result<Extracted> Extraction::run() {
   for (std::size_t shard = 0; shard < bases.size(); ++shard) TRY_DO(take_shard(shard, progress));
   for (const auto& [key, entry] : late_)
     if (!unmoved_.contains(key)) TRY_DO(pass_on(static_cast<unsigned>(key.database), *entry));
-  if (!filter_.checksum().empty()) functions_.clear();
+  if (options_.is_partial()) functions_.clear();
   for (const auto& [name, code] : functions_) TRY_DO(target_.add_function(name, code));
   totals_.functions = functions_.size();
   // After a mistyped pattern, an empty snapshot must not replace a full one.
-  if (totals_.keys > 0 || filter_.checksum().empty()) TRY_DO(target_.finish());
+  if (totals_.keys > 0 || !options_.is_partial()) TRY_DO(target_.finish());
   return totals_;
 }
 

@@ -27,11 +27,14 @@ class Target {
 };
 
 struct ExtractionOptions {
-  changes::Filter filter{};  // if it has patterns or databases, functions are left out too
+  changes::Filter filter{};   // if it has patterns or databases, functions are left out too
+  changes::SlotRuns slots{};  // likewise; empty stands for all
   bool shifts_expiry = false;
   bool is_best_effort = false;  // keys and commands that cannot be restored are left out
   std::string temporary_directory{};
   std::optional<OtherClock> target_clock{};  // by which the keys will expire
+
+  bool is_partial() const { return !filter.checksum().empty() || !slots.empty(); }
 };
 
 struct Extracted {

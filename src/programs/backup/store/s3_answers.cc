@@ -51,6 +51,8 @@ class XmlAnswer {
 S3Refusal::Remedy remedy_for(int status, Bytes code) {
   constexpr int kNotImplemented = 501, kStorageFull = 507;
   if (std::ranges::count(kSignatureCodes, code) > 0) return S3Refusal::Remedy::sign_anew;
+  // STS also calls a token invalid when it cannot fetch the keys of its issuer.
+  if (code == "InvalidIdentityToken") return S3Refusal::Remedy::wait_briefly;
   const bool may_pass = std::ranges::count(kPassingCodes, code) > 0 || status / 100 == 2 ||
                         status == 408 || status == 409 || status == 429 ||
                         (status >= 500 && status != kNotImplemented && status != kStorageFull);

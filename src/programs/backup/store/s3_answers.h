@@ -12,7 +12,7 @@
 namespace banyan::backup {
 
 struct S3Refusal {
-  enum class Remedy : std::uint8_t { none, wait, sign_anew };
+  enum class Remedy : std::uint8_t { none, wait, wait_briefly, sign_anew };
 
   std::string code{};  // such as "NoSuchKey"; empty if the answer has none
   std::string text{};

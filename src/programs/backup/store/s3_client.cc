@@ -74,7 +74,7 @@ bool S3Client::may_go_on(Clock::time_point failing_since, const std::string& why
 
 Result<> S3Client::carry_out(const Exchange& exchange) {
   using Remedy = S3Refusal::Remedy;
-  constexpr Duration kPauseMax = 4s, kPauseStep = 50ms;
+  constexpr Duration kPauseMax = 4s, kPauseStep = 50ms, kBriefPatience = 2s;
   std::optional<Clock::time_point> failing_since;
   bool was_rejected = false;
   for (Duration pause = kPauseStep;; pause = std::min(2 * pause, kPauseMax)) {
@@ -90,6 +90,8 @@ Result<> S3Client::carry_out(const Exchange& exchange) {
       return fail(Errc::io, why);
     was_rejected = is_rejected;
     if (!failing_since) failing_since = Clock::now();
+    if (refusal->remedy == Remedy::wait_briefly && Clock::now() - *failing_since >= kBriefPatience)
+      return fail(Errc::io, why);
     if (!may_go_on(*failing_since, why)) {
       has_given_up_ = true;
       return fail(Errc::timed_out, why);
