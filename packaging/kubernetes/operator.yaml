@@ -16,8 +16,9 @@ rules:
 - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [""], resources: [services], verbs: [get, list, watch, create, patch, delete]}
-- {apiGroups: [""], resources: [configmaps], verbs: [get, list, watch, create, patch]}
-- {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, patch]}
+# The operator deletes neither of these, but OpenShift demands that right of whoever sets their owner.
+- {apiGroups: [""], resources: [configmaps, secrets], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [""], resources: [namespaces], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list, watch, patch, delete]}
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, watch, patch, delete]}
 - {apiGroups: [""], resources: [events], verbs: [list, create]}
@@ -81,8 +82,7 @@ spec:
         ports: [{name: metrics, containerPort: 9121}]
         livenessProbe: {httpGet: {path: /alive, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
         readinessProbe: {httpGet: {path: /health, port: metrics}, timeoutSeconds: 5}
-        resources:
-          requests: {cpu: 50m, memory: 64Mi}
+        resources: {requests: {cpu: 50m, memory: 64Mi}}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

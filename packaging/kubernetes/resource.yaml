@@ -109,7 +109,7 @@ spec:
                 type: object
                 properties:
                   secret: {description: "A Secret with the key password, and a key for each further user.", type: string}
-                  grace: {description: How long a replaced password is still accepted. The default is 1h., type: string, pattern: &period '^[0-9]{1,5}[smhd]$'}
+                  grace: {description: How long a replaced password is still accepted. The default is 1h., type: string, pattern: &period '^([0-9]{1,7} ?([smhdwy]|mo|(sec|min|hr|wk|mon|yr|second|minute|hour|day|week|month|year)s?) ?)+$'}
               tls:
                 type: object
                 required: [secret]
@@ -190,7 +190,14 @@ spec:
                 properties:
                   to: {description: "s3://bucket/prefix, or a folder on the claim.", type: string}
                   schedule: {description: The five fields of a crontab., type: string}
-                  keep: {description: "For how long any time stays restorable, such as 14d.", type: string, pattern: *period}
+                  keep:
+                    description: For how long any time stays restorable, such as 14d or 6mo.
+                    type: string
+                    maxLength: 60
+                    pattern: *period
+                    x-kubernetes-validations:
+                    - rule: "!self.matches('^0*([0-5]?[0-9]|60) ?m ?$')"
+                      message: m is ambiguous here; write min for minutes, or mo for months
                   newSource: {description: Continue the backups in this destination although they were taken from other data., type: boolean}
                   claim: {type: string}
                   endpoint: {type: string}
@@ -232,6 +239,7 @@ spec:
               primary: {description: "The pod of the primary. For a cluster, those of all shards, with commas.", type: string}
               version: {description: "The version of the servers. During an update there are two, with a comma.", type: string}
               lastBackup: {description: When the last verified full backup was begun., type: string, format: date-time}
+              backupDestination: {description: The place of the backups that lastBackup and BackedUp are about., type: string}
               copies: {description: "The number of servers that answer, in the shard that has the fewest.", type: integer}
               selector: {description: The labels of the pods of the servers., type: string}
               requests:

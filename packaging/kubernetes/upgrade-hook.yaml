@@ -59,8 +59,7 @@ spec:
         image: "@IMAGE@"
         command: [banyan-operator, --apply-definition, /etc/banyan/resource.yaml]
         volumeMounts: [{name: definition, mountPath: /etc/banyan}]
-        resources:
-          requests: {cpu: 50m, memory: 64Mi}
+        resources: {requests: {cpu: 50m, memory: 64Mi}}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

@@ -3,6 +3,8 @@
 image: @IMAGE@
 # For the operator's own pod, as in [{name: registry}]. A resource has them under `pods`.
 imagePullSecrets: []
+# Also for the operator's own pod. Add limits if the namespace has a quota for them.
+resources: {requests: {cpu: 50m, memory: 64Mi}}
 clusterDomain: cluster.local
 # One of them is the leader, and the others wait.
 replicas: 1

@@ -1,6 +1,7 @@
 // How empty servers become a cluster, or a part of one: they meet, each shard gets a primary, and
 // the slots come last, so that no write is confirmed before its shard has all its copies.
 #include "deploy/cluster_view.h"
+#include "deploy/losses.h"
 #include "operations/slot_ranges.h"
 
 namespace banyan::deploy {
@@ -52,15 +53,17 @@ NextStep wait_for_owners(const View& view, const Seen& teller) {
     if (NextStep step = wait_for_absent(view)) return step;
     if (view.description.is_ephemeral && std::ranges::all_of(view.members, &Seen::is_up))
       if (NextStep step = replace_ephemeral_owner(view, teller, node)) return step;
-    if (std::ranges::count(teller.known, node.id, &ClusterNode::primary_id) > 0 || !node.has_failed)
+    if (!is_lost(view, node))
       return make_step(Step::Kind::wait,
                        "Waiting for a replica to replace the primary {} at {}. If the majority of "
                        "its shard is lost, send CLUSTER FAILOVER TAKEOVER to a remaining replica.",
                        node.id, node.address);
-    return make_step(Step::Kind::blocked,
-                     "No copy is left of the slots of the node {0}. To continue without its keys, "
-                     "send CLUSTER FORGET {0} to all servers.",
-                     node.id);
+    if (view.description.allows_eviction) return forgetting_of(view, node.id);
+    return make_step(
+        Step::Kind::blocked,
+        "No copy is left of the slots of the node {} at {}. Bring one back, or continue "
+        "without their keys with {}.",
+        node.id, node.address, consent_of(view));
   }
   return std::nullopt;
 }
@@ -158,6 +161,15 @@ NextStep assign_slots(const View& view, const Seen& teller) {
 }
 
 }  // namespace
+
+// A node that no majority has declared failed is only suspected, as after the loss of two shards.
+bool is_lost(const View& view, const ClusterNode& owner) {
+  return !owner.slots.empty() && member_by_id(view, owner.id) == nullptr &&
+         (owner.has_failed || owner.is_suspected || owner.lacks_address) &&
+         !wait_for_absent(view) &&
+         first_where(view, [&](const Seen& its) { return its.self.primary_id == owner.id; }) ==
+             nullptr;
+}
 
 // The first primaries of successive shards are on different machines.
 const Seen* primary_of_shard(const View& view, int shard) {

@@ -71,6 +71,8 @@ inline bool has_even_slots(const View& view) {
 // Returns the server that leads the shard or is to lead it, or null if that is not clear. It may be
 // a leaver, which hands its role over before it is removed.
 const Seen* primary_of_shard(const View& view, int shard);
+// Whether the node has slots of which no member has a copy, although all wanted members answer.
+bool is_lost(const View& view, const operations::ClusterNode& owner);
 // Makes all members that are up forget the node with this id.
 Step forgetting_of(const View& view, const std::string& id);
 // Gives the servers of a cluster their roles and slots. Returns nothing if they are settled.

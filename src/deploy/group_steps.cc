@@ -157,14 +157,29 @@ NextStep wait_for_group(const View& view, const Seen& primary) {
   return waiting ? forget_group_ghosts(view).value_or(*waiting) : waiting;
 }
 
+// The voters say who leads. Sentinels that are too few for a failover cannot follow them, and would
+// mislead the new ones, so they begin again with these.
+NextStep drop_outvoted_sentinels(const View& view) {
+  const Seen* const leader = first_where(view, &Seen::serves_writes);
+  const std::vector<const Seen*> watching = members_where(view, is_watching);
+  if (!view.description.has_quorum || leader == nullptr || wait_for_absent(view) ||
+      std::ssize(watching) > kSentinels / 2 ||
+      watching.front()->watch()->primary.address == leader->address())
+    return std::nullopt;
+  return sending(
+      fmt::format("Making {} forget its former primary.", watching.front()->name),
+      {{watching.front()->reach, {{"SENTINEL", "REMOVE", view.description.group_name}}}});
+}
+
 NextStep join_group(const View& view) {
   if (first_where(view, is_watching) == nullptr) return name_first_primary(view);
+  if (NextStep step = drop_outvoted_sentinels(view)) return step;
   const Seen* const primary = agreed_primary(view);
   if (primary == nullptr)
     return wait_for_absent(view).value_or(
         Step{Step::Kind::wait, "Waiting for the Sentinels to agree on a primary."});
   // An unreachable Sentinel may know of a later primary, and a newly configured Sentinel would help
-  // to outvote it.
+  // to outvote it. Voters need no Sentinel to elect a primary, so that is waited for.
   const bool are_all_here = first_where(view, [](const Seen& member) {
                               return member.is_sentinel && member.is_wanted && !member.is_up();
                             }) == nullptr;
@@ -173,7 +188,8 @@ NextStep join_group(const View& view) {
                                        return member.is_sentinel && member.is_wanted &&
                                               member.is_up() && !is_watching(member);
                                      });
-      idle != nullptr && (are_all_here || primary->serves_writes()))
+      idle != nullptr &&
+      ((are_all_here && !view.description.has_quorum) || primary->serves_writes()))
     return watching_of(view, *idle, *primary);
   if (NextStep step = attach_replicas(view, *primary)) return step;
   return wait_for_group(view, *primary);

@@ -15,13 +15,16 @@ operations::Survey begin_with_group(const View& view) {
       if (const auto address = operations::parse_address(surveyed_address(view, member)))
         (member.is_sentinel ? sentinels : servers).servers.push_back(*address);
   client::Deployment given;
+  given.login.is_encrypted = view.description.tls.has_value();
   if (view.description.has_sentinels) given.origins.push_back(sentinels);
   if (!servers.servers.empty()) given.origins.push_back(servers);
   return operations::Survey(given);
 }
 
 operations::Survey begin_with_cluster(const View& view) {
-  operations::Survey survey({.origins = {}, .is_cluster = true});
+  client::Deployment given = {.origins = {}, .is_cluster = true};
+  given.login.is_encrypted = view.description.tls.has_value();
+  operations::Survey survey(given);
   const Seen* const teller = teller_of(view);
   if (teller == nullptr) return survey;
   std::vector<operations::ClusterNode> nodes = teller->known;
@@ -60,7 +63,7 @@ operations::Survey survey_of(const View& view) {
   for (int round = 0; round < 3; ++round) {
     for (const Seen& member : view.members) {
       const std::string address = surveyed_address(view, member);
-      survey.on_machine(address, member.machine);
+      survey.on_machine(address, member.machine, member.host);
       if (!member.is_up()) {
         survey.on_failure(address, member.error, kNow, member.refuses_login);
         continue;

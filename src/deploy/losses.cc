@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/amounts.h"
+#include "deploy/cluster_view.h"
 #include "deploy/differences.h"
 #include "deploy/memory_limit.h"
 #include "deploy/settings.h"
@@ -122,11 +123,22 @@ bool measure_moves(Wire& wire, View& view) {
   return true;
 }
 
+operations::SlotRanges lost_slots(const View& view) {
+  operations::SlotRanges slots;
+  if (const Seen* const teller = view.description.is_cluster ? teller_of(view) : nullptr)
+    for (const operations::ClusterNode& node : teller->known)
+      if (is_lost(view, node)) slots.insert(slots.end(), node.slots.begin(), node.slots.end());
+  return operations::join_slots(std::move(slots));
+}
+
+Bytes consent_of(const View& view) {
+  return view.description.machines.empty() ? "'allowEviction: true'" : "--allow-eviction";
+}
+
 NextStep refuse_losses(const View& view, const Losses& losses) {
   if (losses.empty() || view.description.allows_eviction) return std::nullopt;
-  return make_step(
-      Step::Kind::blocked, "{} Give it more room, or accept that with {}.", losses.front(),
-      view.description.machines.empty() ? "'allowEviction: true'" : "--allow-eviction");
+  return make_step(Step::Kind::blocked, "{} Give it more room, or accept that with {}.",
+                   losses.front(), consent_of(view));
 }
 
 }  // namespace banyan::deploy

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "deploy/shape.h"
+#include "operations/slot_ranges.h"
 
 namespace banyan::deploy {
 
@@ -21,6 +22,10 @@ Losses losses_of_moves(const View& view, bool counts_on_settings);
 // Returns whether it has measured any.
 bool measure_moves(Wire& wire, View& view);
 
+// The slots of the shards that have no copy left. The steps give them to the new servers, empty.
+operations::SlotRanges lost_slots(const View& view);
+
+Bytes consent_of(const View& view);  // the option or the key that allows losses
 // Returns the step that blocks, unless there are no losses or they are allowed.
 NextStep refuse_losses(const View& view, const Losses& losses);
 // Whether the described settings leave the member less room, or let it evict more.

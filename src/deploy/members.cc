@@ -1,5 +1,7 @@
 #include "deploy/members.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
@@ -53,6 +55,14 @@ std::string Member::address() const { return operations::address_text(host, std:
 
 bool is_ip_address(Bytes host) {
   return host.contains(':') || host.find_first_not_of("0123456789.") == Bytes::npos;
+}
+
+std::string renaming_refusal(Bytes before, Bytes now) {
+  return fmt::format(
+      "The group knows the machine {1} as {0}, and its members cannot be renamed. Write {0} again, "
+      "and render and install that. To change a name, first replace the machine by another one, "
+      "and then bring it back under the new name.",
+      before, now);
 }
 
 Member member_at(const Description& description, const std::string& host, int port,

@@ -43,5 +43,7 @@ Member member_at(const Description& description, const std::string& host, int po
 std::vector<Machine> spread_over(const std::vector<Machine>& machines, int count);
 
 bool is_ip_address(Bytes host);
+// The sentences that refuse another name for a machine of a group.
+std::string renaming_refusal(Bytes before, Bytes now);
 
 }  // namespace banyan::deploy

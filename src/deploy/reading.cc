@@ -11,6 +11,7 @@
 #include "deploy/quantity.h"
 #include "deploy/settings.h"
 #include "options/crontab.h"
+#include "options/period.h"
 
 namespace banyan::deploy {
 namespace {
@@ -40,21 +41,24 @@ void read_path(const Keys& keys, Bytes key, std::string& into) {
     keys.refuse(key, "the path must begin with '/', because it is used on the machines.");
 }
 
-std::optional<Duration> parse_period(Bytes text) {
-  constexpr std::pair<char, Duration> kUnits[] = {
-      {'s', 1s}, {'m', 60s}, {'h', 3600s}, {'d', 86'400s}};
-  for (const auto& [letter, unit] : kUnits)
-    if (const auto count = parse_unsigned(text.substr(0, text.size() - 1));
-        text.ends_with(letter) && count && *count < 100'000)
-      return static_cast<std::int64_t>(*count) * unit;
-  return std::nullopt;
+Duration read_period(const Keys& keys, Bytes key, std::string& text) {
+  constexpr std::int64_t kMillisecondsMax = std::int64_t{1} << 50;
+  keys.text(key, text);
+  const Result<std::int64_t> ms = options::parse_period(text);
+  if (!ms)
+    keys.refuse(key, fmt::format("'{}' is not a period such as 90s, 36h, 14d or 6mo.", text));
+  return std::chrono::milliseconds(std::min(ms.value_or(0), kMillisecondsMax));
 }
 
-Duration read_period(const Keys& keys, Bytes key, std::string& text) {
-  keys.text(key, text);
-  const std::optional<Duration> period = parse_period(text);
-  if (!period) keys.refuse(key, fmt::format("'{}' is not a period such as 90s, 36h or 14d.", text));
-  return period.value_or(0s);
+// Other backup programs read m as months, and a mistake here removes the backups. On Kubernetes the
+// schema refuses such a value, but only when it is new, so that an upgrade stops no resource.
+void refuse_ambiguous_retention(const Keys& keys, Bytes text) {
+  constexpr std::uint64_t kMonthsMax = 60;
+  const auto count = parse_unsigned(trim(text.substr(0, text.size() - 1)));
+  if (text.ends_with('m') && count && *count <= kMonthsMax)
+    keys.refuse("keep",
+                fmt::format("'{0}' is ambiguous. Write {1}min for minutes, or {1}mo for months.",
+                            text, *count));
 }
 
 bool is_true(const Keys& keys, Bytes key) { return keys.choice(key, {"false", "true"}) == 1; }
@@ -231,6 +235,7 @@ void read_backup(const Keys& keys, Platform platform, Description& out) {
   if (const auto parsed = options::parse_crontab(backup.schedule); !parsed)
     section->refuse("schedule", parsed.error().describe() + ".");
   (void)read_period(*section, "keep", backup.keep);
+  if (platform == Platform::machines) refuse_ambiguous_retention(*section, backup.keep);
 }
 
 void read_start(const Keys& keys, Description& out) {

@@ -192,7 +192,7 @@ std::vector<std::string> settings_question(const Description& description, bool 
       "masteruser masterauth tls-cluster availability-zone repl-ack-mode replica-announce-ip "
       "cluster-enabled cluster-allow-replica-migration cluster-announce-ip "
       "cluster-announce-hostname described-settings acl-pubsub-default appendonly save maxmemory "
-      "maxmemory-auto maxmemory-policy memory-budget repl-backlog-size";
+      "maxmemory-auto maxmemory-policy memory-budget repl-backlog-size replica-priority";
   std::vector<std::string> words = {"CONFIG", "GET"};
   for (Bytes names : {kOfAll, is_sentinel ? kOfSentinels : kOfServers})
     while (!names.empty()) words.emplace_back(take_until(names, ' '));

@@ -153,6 +153,16 @@ NextStep check_durability(const View& view) {
   return std::nullopt;
 }
 
+// Voters and Sentinels know a server by its address, so under another one it is a stranger.
+NextStep check_names(const View& view) {
+  for (const Seen& member : view.members)
+    if (const Bytes name = value_in(member.settings, "replica-announce-ip");
+        keeps_files(view) && member.is_wanted && !name.empty() && name != member.host &&
+        (member.facts.is_replica || !member.facts.replicas.empty() || !member.facts.voters.empty()))
+      return make_step(Step::Kind::blocked, "{}", renaming_refusal(name, member.host));
+  return std::nullopt;
+}
+
 void add_once(std::vector<std::string>& sentences, std::string sentence) {
   if (std::ranges::count(sentences, sentence) == 0) sentences.push_back(std::move(sentence));
 }
@@ -160,7 +170,8 @@ void add_once(std::vector<std::string>& sentences, std::string sentence) {
 }  // namespace
 
 Step next_step(const View& view) {
-  if (NextStep step = check_durability(view)) return *step;
+  for (const auto check : {check_durability, check_names})
+    if (NextStep step = check(view)) return *step;
   // If an update has broken a member, the next update repairs it, and so must not wait for that
   // member to come up.
   if (const Seen* broken = first_where(view, [](const Seen& member) {
@@ -180,6 +191,22 @@ Step next_step(const View& view) {
   for (const auto change : {restart_next, mode.finish, wait_for_disks})
     if (NextStep step = change(view)) return *step;
   return {.text = "The servers are as described."};
+}
+
+NextStep change_without_losses(const View& view) {
+  if (NextStep step = change_users(view)) return step;
+  for (const Seen* member : members_where(view, &Seen::is_up)) {
+    client::Words words = {"CONFIG", "SET"};
+    for (const Setting& change : setting_changes(view, *member))
+      if (!member->is_sentinel && !change.is_start_only && !is_limit_setting(change.name) &&
+          change.name != "appendonly" && change.name != "save" &&
+          member->settings.contains(change.name))
+        words.insert(words.end(), {change.name, change.value});
+    if (words.size() > 2)
+      return sending(fmt::format("Changing the settings of {}.", member->name),
+                     {{member->reach, {std::move(words)}}});
+  }
+  return std::nullopt;
 }
 
 Step decide(Wire& wire, View& view) {
@@ -226,6 +253,9 @@ Outlook outlook_of(const View& view) {
   }
   outlook.losses = losses_of_settings(view);
   std::ranges::move(losses_of_moves(view, true), std::back_inserter(outlook.losses));
+  if (const int lost = operations::count_slots(lost_slots(view)); lost > 0)
+    outlook.losses.push_back(fmt::format(
+        "No copy is left of {} slots. They will be served again without their keys.", lost));
   return outlook;
 }
 

@@ -19,6 +19,9 @@ Step next_step(const View& view);
 // Like next_step(), but first measures the slots if the step depends on their sizes.
 Step decide(Wire& wire, View& view);
 
+// Returns a step that changes users, or settings of which none can cost keys.
+std::optional<Step> change_without_losses(const View& view);
+
 // What the steps will change, as far as the view shows it, in sentences.
 struct Outlook {
   std::vector<std::string> changes;

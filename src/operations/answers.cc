@@ -24,12 +24,10 @@ struct Primary {
 class RefusalSigns {
  public:
   void take(Bytes name, Bytes value) {
-    is_reported_ |= name == "serves_writes";
     has_aof_failed_ |= name == "aof_last_write_status" && value == "err";
     has_save_failed_ |= name == "rdb_last_bgsave_status" && value == "err";
     has_sent_misconf_ |= name == "errorstat_MISCONF";
     lacks_replicas_ |= name == "min_slaves_good_slaves" && value == "0";
-    lacks_lease_ |= name == "primary_lease_left_ms" && value == "0";
     lacks_majority_ |= name == "quorum_majority" && value == "0";
     never_evicts_ |= name == "maxmemory_policy" && value == "noeviction";
     if (name == "mem_not_counted_for_evict") uncounted_memory_ = number_of(value);
@@ -37,13 +35,13 @@ class RefusalSigns {
 
   // Returns an empty text if nothing shows that writes are refused.
   Bytes refusal(const Facts& facts) const {
-    if (is_reported_) return {};
+    if (facts.reports_service) return {};
     if (has_aof_failed_) return "MISCONF Errors writing to the AOF file";
     // INFO does not show stop-writes-on-bgsave-error, but a refused write shows that it is on.
     if (has_save_failed_ && has_sent_misconf_) return "MISCONF The last snapshot was not saved";
     if (facts.is_replica) return {};
     if (lacks_replicas_) return "NOREPLICAS No replica is in sync";
-    if (lacks_lease_) return "NOREPLICAS This primary holds no lease";
+    if (facts.lacks_lease) return "NOREPLICAS This primary holds no lease";
     if (lacks_majority_) return "NOREPLICAS No majority of the voters follows this primary";
     if (never_evicts_ && facts.memory_max > 0 &&
         facts.memory - uncounted_memory_ > facts.memory_max)
@@ -52,9 +50,9 @@ class RefusalSigns {
   }
 
  private:
-  bool is_reported_ = false, has_aof_failed_ = false, has_save_failed_ = false;
+  bool has_aof_failed_ = false, has_save_failed_ = false;
   bool has_sent_misconf_ = false, lacks_replicas_ = false, never_evicts_ = false;
-  bool lacks_lease_ = false, lacks_majority_ = false;
+  bool lacks_majority_ = false;
   std::int64_t uncounted_memory_ = 0;
 };
 
@@ -67,6 +65,10 @@ void take_failure_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "refused_replica0") facts.refused_replica = value;
   facts.has_wrong_login |= name == "acl_accepts_masterauth" && value == "0";
+  if (name == "total_error_replies") facts.errors += number_of(value);
+  if (name == "errorstat_MOVED" || name == "errorstat_ASK")
+    facts.errors -= number_of(info_item(value, "count"));
+  facts.reports_service |= name == "serves_writes";
   facts.is_tilted |= name == "sentinel_tilt" && value == "1";
   facts.lacks_site_data |= name == "active_lost_data" && value == "1";
   if (value == "err") {
@@ -88,6 +90,7 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "primary_max_lag_ms") facts.lag_bound_ms = number_of(value);
   facts.delays_writes |= name == "primary_max_lag_state" && value == "delaying";
   facts.needs_lease |= name == "primary_lease_state";
+  facts.lacks_lease |= name == "primary_lease_left_ms" && value == "0";
   facts.is_in_quorum_mode |= name == "quorum_state";
   facts.is_elected |= name == "quorum_state" && value == "leading";
   if (name == "quorum_self") facts.voter = value;
@@ -119,6 +122,9 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"maxmemory", facts.memory_max},
                  {"instantaneous_ops_per_sec", facts.requests},
                  {"connected_clients", facts.clients},
+                 {"maxclients", facts.clients_max},
+                 {"total_system_memory", facts.machine_memory},
+                 {"min_slaves_good_slaves", facts.good_replicas},
                  {"pubsub_channels", facts.channels},
                  {"uptime_in_seconds", facts.uptime_s},
                  {"total_commands_processed", facts.commands},
@@ -132,6 +138,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
     if (each.name == name) each.field = number_of(value);
   if (name == "used_cpu_sys" || name == "used_cpu_user")
     facts.cpu_ms += static_cast<std::int64_t>(parse_double(value).value_or(0) * 1000);
+  if (name == "config_file") facts.config_file = value;
   if (name == "run_id") facts.run_id = value;
   if (name == "redis_version" && facts.version.empty()) facts.version = fmt::format("{}", value);
   if (name == "valkey_version") facts.version = fmt::format("Valkey {}", value);
@@ -249,6 +256,13 @@ Refusal refusal_of(Bytes error) {
   for (const auto& [name, refusal] : kCodes)
     if (name == code) return refusal;
   return Refusal::other;
+}
+
+// Redis 5 has the code ERR for a wrong password, and all versions have it for a renamed command.
+bool concerns_login(Bytes error) {
+  constexpr Bytes kSigns[] = {"NOAUTH", "WRONGPASS", "NOPERM", "AUTH: ERR", "ERR unknown"};
+  return !error.contains(kNoRoomForClients) &&
+         std::ranges::any_of(kSigns, [&](Bytes sign) { return error.contains(sign); });
 }
 
 std::vector<std::string> words_in(Bytes text) {

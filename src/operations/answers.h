@@ -21,6 +21,10 @@ namespace banyan::operations {
 // Why a server refuses commands, by the code of its error.
 enum class Refusal : std::uint8_t { none, memory, disk, replicas, cluster, pause, site_lag, other };
 Refusal refusal_of(Bytes error);
+inline constexpr Bytes kNoRoomForClients = "ERR max number of clients";
+// Whether an error reply is about who asks, so that other clients may well be served. The name of
+// the command may stand before it.
+bool concerns_login(Bytes error);
 
 // The parsed INFO reply of one server.
 struct Facts {
@@ -39,7 +43,7 @@ struct Facts {
   struct LinkError {               // of a link that is failing now
     std::string peer, name, text;  // `name` is that of the group or the site
   };
-  std::string run_id = {}, version = {}, zone = {};
+  std::string run_id = {}, version = {}, zone = {}, config_file = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
   bool is_replica = false, is_linked = false, is_loading = false;
@@ -55,23 +59,27 @@ struct Facts {
   std::string site = {};             // its name as an active site
   std::vector<Site> sites = {};
   bool has_aof = true, lacks_site_data = false;
-  bool has_wrong_login = false;   // its own users refuse its masteruser and masterauth
-  bool is_tilted = false;         // a Sentinel that distrusts its clock, and so does not act
-  std::int64_t priority = 100;    // 0: as a replica, it is never promoted automatically
-  bool needs_replica = false;     // min-replicas-to-write is set
-  std::int64_t lag_bound_ms = 0;  // primary-max-lag
-  bool delays_writes = false;     // no replica is within that bound
-  bool needs_lease = false;       // it accepts writes only while most of its Sentinels answer
+  bool has_wrong_login = false;    // its own users refuse its masteruser and masterauth
+  bool is_tilted = false;          // a Sentinel that distrusts its clock, and so does not act
+  std::int64_t priority = 100;     // 0: as a replica, it is never promoted automatically
+  bool needs_replica = false;      // min-replicas-to-write is set
+  std::int64_t good_replicas = 0;  // those that count for it
+  std::int64_t lag_bound_ms = 0;   // primary-max-lag
+  bool delays_writes = false;      // no replica is within that bound
+  bool needs_lease = false;        // it accepts writes only while most of its Sentinels answer
+  bool lacks_lease = false;
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
-  std::int64_t requests = 0;                // per second
-  std::int64_t clients = 0, keys = 0, uptime_s = 0, channels = 0;
+  std::int64_t machine_memory = 0;
+  std::int64_t requests = 0;  // per second
+  std::int64_t clients = 0, clients_max = 0, keys = 0, uptime_s = 0, channels = 0;
   std::map<std::int64_t, std::int64_t> keys_by_database = {};
   // Since the server started.
-  std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
+  std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0, errors = 0;
   std::int64_t tool_commands = -1;  // their share in `commands`; -1: the server does not report it
   // Why the server refuses reads or writes. Empty if it serves them, or does not report this.
   std::string reads_refusal = {}, writes_refusal = {};
+  bool reports_service = false;  // it tells these itself
   // In quorum mode: the server's name as a voter, the names of all voters, and whether the server
   // still has every write that it acknowledged.
   std::string voter = {}, voters = {};

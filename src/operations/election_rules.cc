@@ -7,47 +7,63 @@
 namespace banyan::operations {
 namespace {
 
-void judge_quorum(const std::string& address, const std::string& name, const Watch& watch,
-                  Findings& to) {
+void judge_quorum(const Scene& scene, const std::string& address, const Group& group,
+                  const Watch& watch, Findings& to) {
+  const std::string& name = group.watched_as;
+  std::set<std::string> sentinels = {address};
+  for (const Watched& each : watch.sentinels) sentinels.insert(each.address);
   const std::int64_t all = std::ssize(watch.sentinels) + 1, quorum = watch.primary.quorum;
   // The user who asks may not be allowed to send CKQUORUM.
   const std::int64_t usable = all - std::ranges::count_if(watch.sentinels, &Watched::is_down);
   const Address primary = parse_address(watch.primary.address).value_or(Address());
-  const std::string one_more =
-      fmt::format("sentinel monitor {} {} {} {}     # in the sentinel.conf of one more machine",
-                  name, primary.host, primary.port, quorum);
+  const Remedy one_more = {
+      fmt::format("Run a Sentinel on one more machine, with `sentinel monitor {} {} {} {}` in its "
+                  "sentinel.conf.",
+                  name, primary.host, primary.port, quorum)};
   const std::string known = fmt::format("{} knows {}, including itself.", address, all);
   if (quorum > all)
     to.push_back({Level::warn, "quorum_too_high", name,
                   fmt::format("{} Sentinels must agree before {} is replaced, but there are fewer.",
                               quorum, name),
-                  known,
-                  all < 3 ? one_more
-                          : fmt::format("{} SENTINEL SET {} quorum {}     # on each Sentinel",
-                                        cli_of(address), name, all / 2 + 1)});
+                  known, all < 3 ? one_more : lower_quorum(scene, group), sentinels});
   else if (all < 3)
     to.push_back({Level::warn, "few_sentinels", name,
                   fmt::format("There are fewer than three Sentinels for {}.", name), known,
-                  one_more});
+                  one_more, sentinels});
   else if (!watch.quorum_error.empty() || usable < quorum || usable * 2 <= all)
     to.push_back(
         {Level::warn, "no_quorum", name,
          fmt::format("Too few Sentinels reach each other to replace {}.", name),
          sentence(watch.quorum_error.empty() ? known : address + " reports: " + watch.quorum_error),
-         fmt::format("{} SENTINEL SENTINELS {}", cli_of(address), name)});
+         lower_quorum(scene, group), sentinels});
 }
 
-void judge_sentinel(const std::string& address, const Node& node, const Group& group,
-                    const Watch& watch, Findings& to) {
+// Only in a described deployment is it known which user the Sentinels have.
+Remedy grant_rights(const Scene& scene, const Watched& server) {
+  const bool is_described = scene.platform.is_described();
+  client::Words words = {"ACL", "SETUSER", is_described ? "banyan" : "USER"};
+  std::ranges::move(words_in(server.missing_rights), std::back_inserter(words));
+  std::vector<Order> orders = {{server.address, std::move(words)}};
+  if (is_described && !scene.platform.is_kubernetes())
+    orders.push_back({server.address, {"ACL", "SAVE"}});
+  Remedy remedy = scene.platform.send(
+      is_described ? "" : "Grant that to the user of their auth-user, and save the users.",
+      std::move(orders));
+  if (!is_described) remedy.orders.clear();
+  return remedy;
+}
+
+void judge_sentinel(const Scene& scene, const std::string& address, const Node& node,
+                    const Group& group, const Watch& watch, Findings& to) {
   if (node.facts.is_tilted)
     to.push_back({Level::warn, "sentinel_tilted", address,
                   fmt::format("Sentinel {} does not act, because it distrusts its clock.", address),
-                  "It resumes 30 seconds after its last stall.", log_of(address, node)});
+                  "It resumes 30 seconds after its last stall.", read_log(scene, address)});
   if (!group.primary.empty() && watch.primary.address != group.primary)
     to.push_back({Level::warn, "sentinel_disagrees", address,
                   fmt::format("Sentinel {} sends the clients of {} to {}, and not to {}.", address,
                               group.name, watch.primary.address, group.primary),
-                  "", log_of(address, node)});
+                  "", read_log(scene, address)});
   for (const Watched& server : watch.all())
     if (!server.missing_rights.empty())
       to.push_back({Level::warn, "sentinel_lacks_rights", server.address,
@@ -55,8 +71,7 @@ void judge_sentinel(const std::string& address, const Node& node, const Group& g
                                 server.address),
                     "Without +failover a primary cannot hand its role over, and without +lease it "
                     "gets no lease.",
-                    fmt::format("{} ACL SETUSER USER {}     # and save the users",
-                                cli_of(server.address), server.missing_rights)});
+                    grant_rights(scene, server)});
 }
 
 std::set<std::string> voters_set_on(const Node& node) {
@@ -65,16 +80,18 @@ std::set<std::string> voters_set_on(const Node& node) {
 }
 
 // `wanted` is the value of repl-voters that most voters have.
-void judge_voter(const std::string& address, const Node& node, const std::set<std::string>& wanted,
-                 Findings& to) {
-  const std::string in_its_file =
-      fmt::format("repl-voters {}     # in the configuration of {}, then restart it",
-                  fmt::join(wanted, " "), address);
+void judge_voter(const Scene& scene, const std::string& address, const Node& node,
+                 const std::set<std::string>& wanted, Findings& to) {
+  const auto in_its_file = [&](Bytes more) {
+    return Remedy{
+        fmt::format("Write {}`repl-voters {}` into the configuration of {}, and restart it.", more,
+                    fmt::join(wanted, " "), address)};
+  };
   if (!node.facts.is_in_quorum_mode)
     return to.push_back({Level::warn, "voter_not_voting", address,
                          address + " is among the voters, but does not confirm writes.",
                          "It does not run Banyan with repl-ack-mode quorum.",
-                         "repl-ack-mode quorum, " + in_its_file});
+                         in_its_file("`repl-ack-mode quorum` and ")});
   const bool has_settings = !node.report.settings.empty();
   if (has_settings && voters_set_on(node) != wanted)
     to.push_back({Level::warn, "voters_differ", address,
@@ -82,40 +99,48 @@ void judge_voter(const std::string& address, const Node& node, const std::set<st
                   fmt::format("It has {}. Two majorities may then share no voter, and confirmed "
                               "writes can be lost.",
                               node.report.setting("repl-voters")),
-                  in_its_file});
+                  in_its_file("")});
   if (!node.facts.is_complete)
-    to.push_back(
-        {Level::warn, "voter_incomplete", address,
-         address + " may have lost writes that it had confirmed before it restarted.",
-         "It does not count in elections until it has all data of the leader.",
-         cli_of(address) + " INFO replication     # if no voter leads, start all of them"});
+    to.push_back({Level::warn,
+                  "voter_incomplete",
+                  address,
+                  address + " may have lost writes that it had confirmed before it restarted.",
+                  "It does not count in elections until it has all data of the leader.",
+                  {"Wait. If no voter leads, start all of them."}});
   if (has_settings && (node.report.setting("appendonly") != "yes" ||
                        node.report.setting("appendfsync") != "always"))
     to.push_back({Level::warn, "voter_not_durable", address,
                   address + " confirms writes before they are on its disk.",
                   "If all voters lose power at once, the last writes are lost.",
-                  cli_of(address) + " CONFIG SET appendonly yes appendfsync always"});
+                  scene.platform.set("Make it wait for its disk.", {address},
+                                     {"appendonly", "yes", "appendfsync", "always"})});
 }
 
 }  // namespace
 
-void judge_sentinels(const Survey& survey, const Group& group, Findings& to) {
+void judge_sentinels(const Scene& scene, const Group& group, Findings& to) {
+  const Survey& survey = scene.survey;
   if (survey.kind() != Survey::Kind::sentinels) return;
   bool is_watched = false;
   for (const auto& [address, node] : survey.nodes()) {
     is_watched |= node.watches.contains(group.watched_as);
     const auto watch = node.report.watches.find(group.watched_as);
     if (!node.is_up() || watch == node.report.watches.end()) continue;
-    judge_quorum(address, group.watched_as, watch->second, to);
-    judge_sentinel(address, node, group, watch->second, to);
+    judge_quorum(scene, address, group, watch->second, to);
+    judge_sentinel(scene, address, node, group, watch->second, to);
   }
   if (!is_watched)
-    to.push_back({Level::warn, "no_sentinels", group.name,
-                  fmt::format("No Sentinel watches {}.", group.name), "",
-                  "Send SENTINEL MONITOR to three Sentinels on three machines."});
+    to.push_back({Level::warn,
+                  "no_sentinels",
+                  group.name,
+                  fmt::format("No Sentinel watches {}.", group.name),
+                  "",
+                  {"Send SENTINEL MONITOR to three Sentinels on three machines."},
+                  scene.members_of(group)});
 }
 
-void judge_voters(const Survey& survey, const Group& group, Findings& to) {
+void judge_voters(const Scene& scene, const Group& group, Findings& to) {
+  const Survey& survey = scene.survey;
   const Node* teller = survey.leader_of(group);
   for (const std::string& address : group.nodes)
     if (const Node& node = survey.nodes().at(address); teller == nullptr && node.is_up())
@@ -135,23 +160,29 @@ void judge_voters(const Survey& survey, const Group& group, Findings& to) {
   const auto common = std::ranges::max_element(lists, {}, [&](const std::set<std::string>& list) {
     return std::pair(lists.count(list), list == voters_set_on(*teller));
   });
-  for (const auto& [address, node] : voters) judge_voter(address, *node, *common, to);
+  for (const auto& [address, node] : voters) judge_voter(scene, address, *node, *common, to);
   const std::string& subject = group.primary.empty() ? group.nodes.front() : group.primary;
   if (voters.size() < names.size())
-    to.push_back({Level::warn, "voters_missing", subject,
+    to.push_back({Level::warn,
+                  "voters_missing",
+                  subject,
                   fmt::format("Not all voters of {} answer.", subject),
                   fmt::format("{} of {} voters answer, and {} are required for writes.",
                               voters.size(), names.size(), names.size() / 2 + 1),
-                  "Start the others, or remove them from the voters one at a time."});
+                  {"Start the others, or remove them from the voters one at a time."},
+                  {group.nodes.begin(), group.nodes.end()}});
   if (names.size() < 3)
-    to.push_back({Level::warn, "few_voters", subject,
+    to.push_back({Level::warn,
+                  "few_voters",
+                  subject,
                   fmt::format("{} has only {}, so writes are refused if one fails.", subject,
                               counted(names.size(), "voter")),
                   "",
-                  survey.kind() == Survey::Kind::cluster
-                      ? "CLUSTER REPLICATE ...     # on a new node, with the id of the primary"
-                      : fmt::format("{} CONFIG SET repl-voters \"{} NEW:PORT\"", cli_of(subject),
-                                    fmt::join(names, " "))});
+                  {fmt::format("Add a replica of {} on another machine{}.", subject,
+                               survey.kind() == Survey::Kind::cluster
+                                   ? ""
+                                   : ", and then add its address to repl-voters")},
+                  {group.nodes.begin(), group.nodes.end()}});
 }
 
 }  // namespace banyan::operations

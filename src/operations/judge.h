@@ -7,31 +7,23 @@
 // Invariants   A node counts only if it has answered, and a link only if its owner reports that it
 //              works. What depends on a node that could not be asked has the level `unknown`.
 //              No two findings have the same code and subject. Texts and headlines contain no
-//              numbers that change over time; the evidence may.
+//              numbers that change over time; the evidence may. Each finding but a remark is in
+//              exactly one incident.
 // Threads      None; pure functions.
 #pragma once
 
 #include <span>
 
-#include "operations/finding.h"
 #include "operations/proxy_view.h"
-#include "operations/survey.h"
+#include "operations/verdict.h"
 
 namespace banyan::operations {
-
-struct Verdict {
-  Level level = Level::fine;  // never `unknown`
-  std::string headline = {};
-  std::vector<Finding> findings = {};  // the worst first
-  bool is_searching = false;           // the survey does not know enough yet
-
-  const Finding* find(std::initializer_list<Bytes> codes) const;  // null if there is none
-};
 
 // What belongs to a deployment although its nodes do not name it.
 struct Companions {
   std::span<const ProxyView> proxies = {};
   bool has_backups = false;
+  std::vector<Finding> findings = {};  // what only the caller can see
 };
 
 Verdict judge(const Survey& survey, const Companions& companions = {});

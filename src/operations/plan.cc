@@ -46,6 +46,7 @@ std::vector<Order> Plan::questions_at(std::size_t step) const {
 
 Progress Plan::look(std::size_t step, const Survey& survey,
                     const std::vector<resp::Value>& replies) const {
+  if (mends()) return look_at_remedy(*this, survey);
   if (is_chore()) return look_at_chore(*this, step, survey, replies);
   return promotion ? look_at_promotion(survey, *promotion)
                    : look_at_slots(*this, step, survey, replies);

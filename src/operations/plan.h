@@ -4,7 +4,8 @@
 // Vocabulary   A plan consists of *steps* that run in sequence, and it can pause between them. An
 //              *order* is a command together with the address to which it is sent. A *chore* is a
 //              plan that adds a server, removes one, or makes a backup. A plan with a *program* has
-//              no steps, because banyan-restore or banyan-deploy does the work.
+//              no steps, because banyan-restore or banyan-deploy does the work. A plan that *mends*
+//              a finding sends the orders of its remedy, and is done when the finding has gone.
 // Invariants   A plan is plain data, and equal plans have the same id(). A plan that a user has
 //              confirmed is executed only if planning again would give the same plan.
 // Threads      None; values.
@@ -14,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "operations/caller.h"
+#include "operations/finding.h"
 #include "operations/slot_ranges.h"
 #include "operations/survey.h"
 
@@ -62,12 +63,6 @@ struct LoadChange {
   std::int64_t before, after;
 };
 
-// What a plan destroys. The user confirms it by typing the count.
-struct Destruction {
-  std::int64_t count;
-  std::string what;  // such as "keys that are overwritten"
-};
-
 struct Plan {
   std::string title = {};
   std::vector<std::string> effects = {};  // sentences
@@ -80,6 +75,7 @@ struct Plan {
   std::vector<Order> withdrawal = {};  // the commands that cancel a step, if any
   Duration timeout = 0s;               // the time in which the plan must finish; 0: no limit
   std::string program = {};            // "restore", "apply" or "restart"
+  std::string mended_code = {}, mended_subject = {};
   // The following members are not stored, nor are the effects, so a record in a store can never
   // cause a program to run.
   std::vector<std::string> arguments = {};  // of the program, beginning with its path
@@ -88,7 +84,8 @@ struct Plan {
   std::vector<LoadChange> loads = {};
 
   bool is_chore() const { return is_backup || !newcomer.empty() || !leaver.empty(); }
-  bool moves_slots() const { return !promotion && !is_chore() && program.empty(); }
+  bool mends() const { return !mended_code.empty(); }
+  bool moves_slots() const { return !promotion && !is_chore() && !mends() && program.empty(); }
   // The moves of all steps, joined into one for each pair of a source and a target.
   std::vector<SlotMove> routes() const;
   std::vector<Order> questions_at(std::size_t step) const;
@@ -102,6 +99,9 @@ struct Plan {
 // Makes a replica the primary of its group, by the method that suits the kind of deployment.
 Result<Plan> plan_promotion(const Survey& survey, const std::string& address);
 Progress look_at_promotion(const Survey& survey, const Promotion& promotion);
+
+Result<Plan> plan_remedy(const Survey& survey, Bytes code, Bytes subject);
+Progress look_at_remedy(const Plan& plan, const Survey& survey);
 
 // Makes an empty server a replica of `primary`. `facts` is the INFO of the empty server.
 Result<Plan> plan_replica(const Survey& survey, const std::string& address, const Facts& facts,

@@ -64,7 +64,9 @@ std::vector<Inquiry> server_inquiries(bool asks_about_cluster, bool has_sentinel
   std::vector<Inquiry> inquiries = {
       {},
       {{{"CONFIG", "GET", "min-replicas-to-write", "primary-lease", "repl-voters", "appendonly",
-         "appendfsync", "maxmemory-policy", "dir", "logfile"}},
+         "appendfsync", "maxmemory-policy", "dir", "logfile", "maxmemory", "masteruser",
+         "masterauth-file", "aclfile", "tls-ca-cert-file", "described-settings",
+         "cluster-require-full-coverage"}},
        kInterval},
       {{{"ACL", "LIST"}}, kInterval},
       {{}, 60s}};

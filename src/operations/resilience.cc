@@ -1,5 +1,5 @@
-// Which replicas could take over, and which machines and zones could fail now without a lasting
-// outage. A Sentinel or a proxy is in the zone of the servers on its machine.
+// Which machines and zones could fail now without a lasting outage. A Sentinel or a proxy is in the
+// zone of the servers on its machine.
 #include <algorithm>
 
 #include "base/number.h"
@@ -7,78 +7,6 @@
 
 namespace banyan::operations {
 namespace {
-
-// A successor is a replica that may be promoted automatically. Neither Sentinels nor a cluster
-// promote the replica of a replica.
-bool is_successor(const Node& node, const Group& group) {
-  const Facts& facts = node.facts;
-  const bool is_indirect =
-      facts.primary != group.primary && std::ranges::count(group.nodes, facts.primary) > 0;
-  return node.is_up() && facts.is_replica && node.is_following() && !facts.is_loading &&
-         facts.copy_error.empty() && !is_indirect && why_never_promoted(node).empty();
-}
-
-std::vector<std::string> rules_of(const decltype(Report::users)& lines, Bytes name) {
-  const auto found = lines.find(name);
-  return words_in(found == lines.end() ? Bytes() : Bytes(found->second));
-}
-
-bool has(const std::vector<std::string>& words, Bytes word) {
-  return std::ranges::count(words, word) > 0;
-}
-
-bool grants_less(const std::vector<std::string>& present, const std::vector<std::string>& wanted,
-                 bool compares_rules) {
-  const auto is_lacking = [&](const std::string& word) {
-    return !has(present, word) &&
-           (word.starts_with('#') ? !has(present, "nopass")
-                                  : compares_rules || word == "on" || word == "nopass");
-  };
-  const auto is_added_ban = [&](const std::string& word) {
-    return compares_rules && word.starts_with('-') && !has(wanted, word);
-  };
-  return std::ranges::any_of(wanted, is_lacking) || std::ranges::any_of(present, is_added_ban);
-}
-
-// A line of ACL LIST ends with them, as in " role=reader,writer".
-std::vector<std::string> roles_in(Bytes line) {
-  constexpr Bytes kPrefix = "role=";
-  const Bytes last = line.substr(line.rfind(' ') + 1);
-  return words_in(last.starts_with(kPrefix) ? last.substr(kPrefix.size()) : Bytes());
-}
-
-// Users are not replicated. Returns those of the primary who could not work on this replica as they
-// do now. Each product prints rules in its own way, so between products only logins are compared.
-std::vector<std::string> users_lacking(const Node& replica, const Node& primary) {
-  std::vector<std::string> names;
-  if (replica.report.users.empty()) return names;
-  const bool compares_rules = replica.facts.version == primary.facts.version;
-  const auto is_weaker_role = [&](const std::string& role) {
-    return grants_less(rules_of(replica.report.roles, role), rules_of(primary.report.roles, role),
-                       compares_rules);
-  };
-  for (const auto& [name, line] : primary.report.users) {
-    const std::vector<std::string> wanted = words_in(line);
-    if (has(wanted, "on") &&
-        (grants_less(rules_of(replica.report.users, name), wanted, compares_rules) ||
-         std::ranges::any_of(roles_in(line), is_weaker_role)))
-      names.push_back(name);
-  }
-  return names;
-}
-
-// The bound of a replica applies as soon as it is promoted.
-void compare_lag_bounds(const std::string& address, const Node& replica, const Node& primary,
-                        Findings& to) {
-  const std::int64_t wanted = primary.facts.lag_bound_ms;
-  if (replica.facts.lag_bound_ms == wanted) return;
-  to.push_back({Level::warn, "max_lag_differs", address,
-                fmt::format("{} has another primary-max-lag than its primary.", address),
-                fmt::format("A failover would change the bound from {} to {} ms.", wanted,
-                            replica.facts.lag_bound_ms),
-                fmt::format("{} CONFIG SET primary-max-lag {}     # or change it on the primary",
-                            cli_of(address), wanted)});
-}
 
 // The number of replicas without which this server refuses writes as a primary.
 std::int64_t replicas_needed(const Node& node) {
@@ -96,18 +24,12 @@ bool is_too_small(const Node& replica, const Node& primary) {
          replica.facts.memory > limit + (evicts ? limit / 10 : 0);
 }
 
-bool needs_lease(const Node& node) {
-  return node.facts.needs_lease || parse_int(node.report.setting("primary-lease")).value_or(0) > 0;
-}
-
 struct Consequence {
   std::string what;  // completes "If it failed, ..."
-  Bytes remedy;
+  Remedy remedy;
+  std::set<std::string> suspects;  // the nodes that should have prevented it
 };
 using Outcome = std::optional<Consequence>;
-
-constexpr Bytes kAddReplica = "Add a replica on another machine, or mend the one that is there.",
-                kSpreadSentinels = "Run three Sentinels on three machines, and mend their links.";
 
 // The pairs of primaries between which a link does not work.
 using Cuts = std::vector<std::pair<std::string, std::string>>;
@@ -126,9 +48,9 @@ Cuts cuts_between_primaries(const Survey& survey) {
 // What would happen if these nodes failed together.
 class Loss {
  public:
-  Loss(const Survey& survey, const Cuts& cuts, const std::set<std::string>& lost)
-      : survey_(survey), cuts_(cuts), lost_(lost) {
-    for (const auto& [address, node] : survey.nodes())
+  Loss(const Scene& scene, const Cuts& cuts, const std::set<std::string>& lost)
+      : scene_(scene), survey_(scene.survey), cuts_(cuts), lost_(lost) {
+    for (const auto& [address, node] : survey_.nodes())
       for (const auto& [group, watch] : node.report.watches)
         if (is_left(address) && !node.facts.is_tilted) sentinels_[group][address] = &watch;
   }
@@ -161,6 +83,18 @@ class Loss {
            (node(one).reaches(other).value_or(true) && node(other).reaches(one).value_or(true));
   }
 
+  std::set<std::string> others_of(const Group& group) const {
+    std::set<std::string> others = {group.name};
+    for (const std::string& address : group.nodes)
+      if (!lost_.contains(address)) others.insert(address);
+    return others;
+  }
+  Consequence lack_of_sentinels(std::string what, const Group& group) const {
+    std::set<std::string> members = scene_.members_of(group);
+    std::erase_if(members, [this](const std::string& address) { return lost_.contains(address); });
+    return {std::move(what), lower_quorum(scene_, group), std::move(members)};
+  }
+
   // Any successor may be the one that is promoted, so each must be able to serve.
   Outcome of_group(const Group& group) const {
     const bool is_replaced = lost_.contains(group.primary);
@@ -170,7 +104,8 @@ class Loss {
                       : address == group.primary)
         leaders.push_back(address);
     if (leaders.empty())
-      return Consequence{"no replica could take over from " + group.primary, kAddReplica};
+      return Consequence{"no replica could take over from " + group.primary,
+                         allow_promotion(scene_, group), others_of(group)};
     for (const std::string& leader : leaders) {
       if (Outcome outcome = of_copies(group, leader)) return outcome;
       if (Outcome outcome = of_sentinels(group, leader)) return outcome;
@@ -197,19 +132,24 @@ class Loss {
     }
     if (!voters.empty() && votes * 2 <= voters.size())
       return Consequence{"no majority would be left of the voters of " + group.primary,
-                         "Run three voters on three machines."};
+                         {"Run three voters on three machines."},
+                         others_of(group)};
     if (replicas < replicas_needed(node(leader)))
       return Consequence{leader + " would lack the replicas that min-replicas-to-write demands",
-                         "Add a replica on another machine, or lower that setting."};
+                         need_fewer_replicas(scene_, group), others_of(group)};
     if (replicas == 0 && node(leader).facts.lag_bound_ms > 0)
       return Consequence{leader + " would lack the replica that primary-max-lag demands",
-                         "Add a replica on another machine, or set primary-max-lag to 0."};
-    if (leader != group.primary && !users_lacking(node(leader), node(group.primary)).empty())
+                         end_refusal(scene_, leader, "NOREPLICAS primary-max-lag"),
+                         others_of(group)};
+    if (const auto names = users_lacking(node(leader), node(group.primary));
+        leader != group.primary && !names.empty())
       return Consequence{leader + " could take over without the users of " + group.primary,
-                         "Give all servers the same users."};
+                         copy_users(scene_, group.primary, leader, names),
+                         {leader}};
     if (leader != group.primary && is_too_small(node(leader), node(group.primary)))
       return Consequence{leader + " could take over, and would then evict keys or refuse writes",
-                         "Give all servers the same maxmemory."};
+                         end_refusal(scene_, leader, "OOM"),
+                         {leader}};
     return std::nullopt;
   }
 
@@ -233,11 +173,11 @@ class Loss {
       if (leader == group.primary || survey_.kind() == Survey::Kind::cluster ||
           node(leader).facts.is_in_quorum_mode)
         return std::nullopt;
-      return Consequence{"no Sentinel would replace " + group.primary, kSpreadSentinels};
+      return lack_of_sentinels("no Sentinel would replace " + group.primary, group);
     }
     const auto found = sentinels_.find(group.watched_as);
     if (found == sentinels_.end())
-      return Consequence{"no Sentinel would be left for " + group.name, kSpreadSentinels};
+      return lack_of_sentinels("no Sentinel would be left for " + group.name, group);
     std::size_t all = 0, reaching = 0, electable = 0;
     for (const auto& [address, watch] : found->second) {
       const bool reaches =
@@ -249,21 +189,22 @@ class Loss {
       ++electable;
       // A Sentinel that wins the election and finds no replica delays the next one by minutes.
       if (!reaches)
-        return Consequence{fmt::format("Sentinel {} could not promote {}", address, leader),
-                           kSpreadSentinels};
+        return lack_of_sentinels(fmt::format("Sentinel {} could not promote {}", address, leader),
+                                 group);
     }
     if (const auto& lacking = node(leader).report.lacking_commands;
         leader != group.primary && !lacking.empty())
       return Consequence{
           fmt::format("the Sentinels would need the command {}, which {} has renamed",
                       lacking.front(), leader),
-          "Restrict commands with ACL users instead of rename-command."};
+          {"Restrict commands with ACL users instead of rename-command."},
+          {leader}};
     if (leader != group.primary && electable == 0)
-      return Consequence{"too few Sentinels would be left to replace " + group.primary,
-                         kSpreadSentinels};
+      return lack_of_sentinels("too few Sentinels would be left to replace " + group.primary,
+                               group);
     if (needs_lease(node(leader)) && reaching * 2 <= all)
-      return Consequence{"too few Sentinels would be left to give a lease to " + leader,
-                         kSpreadSentinels};
+      return lack_of_sentinels("too few Sentinels would be left to give a lease to " + leader,
+                               group);
     return std::nullopt;
   }
 
@@ -293,13 +234,43 @@ class Loss {
       votes += !is_elected || (are_linked(leader, group.primary) && !apart.contains(group.primary));
     }
     if (votes * 2 > all) return std::nullopt;
+    std::set<std::string> electors = {leader};
+    for (const auto& [number, group] : survey_.groups())
+      if (!group.slots.empty() && !lost_.contains(group.primary)) electors.insert(group.primary);
     if (left * 2 > all)
       return Consequence{leader + " could not reach enough primaries to be elected",
-                         "Open the ports of the cluster bus between all nodes."};
-    return Consequence{"the cluster would lose the majority of its primaries",
-                       "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"};
+                         {"Open the ports of the cluster bus between all nodes."},
+                         std::move(electors)};
+    // A primary that has moved here at a failover has left a silent node behind.
+    for (const std::string& address : lost_)
+      if (const Group* const group = survey_.find_group(address)) electors.merge(others_of(*group));
+    return Consequence{"the cluster would lose the majority of its primaries", move_primary_away(),
+                       std::move(electors)};
   }
 
+  // Chooses the successor whose machine has the fewest primaries.
+  Remedy move_primary_away() const {
+    const auto place_of = [this](const std::string& address) {
+      return node(address).machine.empty() ? machine_of(address) : node(address).machine;
+    };
+    std::multiset<std::string> places;
+    std::vector<std::string> successors;
+    for (const auto& [number, group] : survey_.groups()) {
+      if (group.slots.empty() || group.primary.empty()) continue;
+      places.insert(place_of(group.primary));
+      for (const std::string& address : group.nodes)
+        if (lost_.contains(group.primary) && is_left(address) && is_successor(node(address), group))
+          successors.push_back(address);
+    }
+    if (successors.empty()) return {"Spread the primaries over three machines."};
+    const std::string best = std::ranges::min(successors, {}, [&](const std::string& address) {
+      return places.count(place_of(address));
+    });
+    return scene_.platform.send("Move the role of a primary to another machine.",
+                                {{best, {"CLUSTER", "FAILOVER"}}});
+  }
+
+  const Scene& scene_;
   const Survey& survey_;
   const Cuts& cuts_;
   const std::set<std::string>& lost_;
@@ -347,64 +318,27 @@ Level level_of_loss(const Survey& survey, const std::set<std::string>& lost) {
 
 }  // namespace
 
-void judge_successors(const Survey& survey, const Group& group, Findings& to) {
-  const Node& primary = survey.nodes().at(group.primary);
-  Finding none = {
-      group.nodes.size() == 1 && survey.kind() == Survey::Kind::servers ? Level::fine : Level::warn,
-      "no_successor",
-      group.primary,
-      fmt::format("{} has no replica that could take over.", group.primary),
-      "",
-      std::string(kAddReplica)};
-  const bool has_failover =
-      survey.kind() != Survey::Kind::servers || primary.facts.is_in_quorum_mode;
-  bool has_successor = false;
-  for (const std::string& address : group.nodes) {
-    const Node& node = survey.nodes().at(address);
-    if (node.is_up() && node.facts.has_wrong_login && has_failover && group.nodes.size() > 1)
-      to.push_back({Level::warn, "login_refused", address,
-                    address + " could not log in to a new primary.",
-                    "Its own users refuse its masteruser and masterauth.",
-                    cli_of(address) + " CONFIG SET masterauth ..."});
-    if (node.state == Node::State::unreachable) none.level = Level::unknown;
-    if (const Bytes why = why_never_promoted(node); node.facts.is_replica && !why.empty())
-      none.evidence = fmt::format("{} {}.", address, why);
-    if (!is_successor(node, group)) continue;
-    has_successor = true;
-    compare_lag_bounds(address, node, primary, to);
-    if (const std::vector<std::string> names = users_lacking(node, primary); !names.empty())
-      to.push_back({Level::warn, "users_differ", address,
-                    fmt::format("{} does not have the users of its primary.", address),
-                    fmt::format("These are missing, or have other passwords, rules or roles: {}.",
-                                fmt::join(names, ", ")),
-                    cli_of(address) + " ACL SETUSER ...     # users are not replicated"});
-    if (node.report.users.empty() || primary.report.users.empty())
-      to.push_back({Level::fine, "users_unseen", "",
-                    "The users of the replicas have not been compared with those of the primaries.",
-                    "", "Give +acl|list and +config|get to the user who asks."});
-  }
-  if (!has_successor) to.push_back(std::move(none));
-}
-
-Resilience judge_resilience(const Survey& survey, std::span<const ProxyView> views, Findings& to) {
-  std::set<std::string> proxies;
+Resilience judge_resilience(const Scene& scene, std::span<const ProxyView> views, Findings& to) {
+  const Survey& survey = scene.survey;
+  std::set<std::string> proxies, other_proxies;
   for (const ProxyView& proxy : views)
-    if (proxy.state == ProxyView::State::up) proxies.insert(proxy.address);
+    (proxy.state == ProxyView::State::up ? proxies : other_proxies).insert(proxy.address);
   const Cuts cuts = cuts_between_primaries(survey);
   const auto find_critical = [&](const Places& places, Bytes code, Bytes article) {
     std::vector<std::string> names;
     for (const auto& [name, lost] : places) {
-      const Outcome outcome =
-          !proxies.empty() && std::ranges::includes(lost, proxies)
-              ? Consequence{"no proxy would be left", "Run a proxy on another machine."}
-              : Loss(survey, cuts, lost).outcome();
+      const Outcome outcome = !proxies.empty() && std::ranges::includes(lost, proxies)
+                                  ? Consequence{"no proxy would be left",
+                                                {"Run a proxy on another machine."},
+                                                other_proxies}
+                                  : Loss(scene, cuts, lost).outcome();
       if (!outcome) continue;
       names.push_back(name);
       const Level level = level_of_loss(survey, lost);
       to.push_back({level, code, name,
                     fmt::format("If {}{} failed, {}.", article, name, outcome->what),
                     level == Level::unknown ? "Nodes that could not be asked do not count." : "",
-                    std::string(outcome->remedy)});
+                    outcome->remedy, outcome->suspects});
     }
     return names;
   };

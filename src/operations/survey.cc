@@ -27,28 +27,13 @@ std::vector<std::pair<int, int>> gaps_between(std::vector<std::pair<int, int>> o
 
 }  // namespace
 
-std::optional<bool> Node::reaches(const std::string& address) const {
-  if (facts.link_error(address) != nullptr) return false;
-  const auto found = links.find(address);
-  return found == links.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::set<std::string> Node::missed_peers() const {
-  std::set<std::string> peers;
-  for (const Facts::LinkError& failure : facts.link_errors) peers.insert(failure.peer);
-  for (const auto& [peer, works] : links)
-    if (!works) peers.insert(peer);
-  return peers;
-}
-
-std::string machine_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
-
 std::string group_name_of(const client::Origin& group) {
   return group.sentinel_group.empty() ? group.servers[0].to_string() : group.sentinel_group;
 }
 
 Survey::Survey(const client::Deployment& deployment)
-    : slot_count_(deployment.is_cluster ? kSlots : deployment.slots) {
+    : slot_count_(deployment.is_cluster ? kSlots : deployment.slots),
+      is_encrypted_(deployment.login.is_encrypted) {
   if (deployment.is_cluster) kind_ = Kind::cluster;
   for (const client::Origin& origin : deployment.origins) add_given(origin);
 }
@@ -289,6 +274,7 @@ void Survey::on_cluster_nodes(const std::string& from, const std::vector<Cluster
     if (address.empty()) continue;
     Node& node = name(address, now);
     node.id = each.id;
+    node.host_name = each.host_name;
     node.is_called_down = each.has_failed;
     node.has_no_failover = each.has_no_failover;
     if (!each.slots.empty()) slots_[address] = each.slots;
@@ -373,14 +359,17 @@ void Survey::on_failure(const std::string& address, Bytes why, UnixMs now, bool 
   if (found == nodes_.end()) return;
   if (why.ends_with('.')) why.remove_suffix(1);
   found->second.error = why;
-  found->second.refuses_login = refuses_login;
+  found->second.refuses_login = refuses_login || why.contains(kNoRoomForClients);
   if (found->second.state != Node::State::down)
     set_state(found->second, Node::State::unreachable, now);
 }
 
-void Survey::on_machine(const std::string& address, const std::string& machine) {
-  if (const auto found = nodes_.find(address); found != nodes_.end())
-    found->second.machine = machine;
+void Survey::on_machine(const std::string& address, const std::string& machine,
+                        const std::string& host_name) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  found->second.machine = machine;
+  found->second.host_name = host_name;
 }
 
 void Survey::on_removed(const std::string& address, UnixMs when) {

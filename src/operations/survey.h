@@ -38,9 +38,9 @@ struct Node {
   // server that claims to be the primary of a listed group has been replaced, and has old data.
   bool is_member = false;
   Facts facts = {};
-  Report report = {};                      // without `known`, which is large
-  std::map<std::string, bool> links = {};  // whether each link that its report lists works
-  std::string machine = {};                // according to the platform
+  Report report = {};                        // without `known`, which is large
+  std::map<std::string, bool> links = {};    // whether each link that its report lists works
+  std::string machine = {}, host_name = {};  // according to the platform
   std::string id = {};                 // its cluster ID or, with a SlotMap, the name of its group
   std::set<std::string> watches = {};  // the groups that a Sentinel monitors
   std::string label = {};              // the name under which a server's group is shown
@@ -55,6 +55,9 @@ struct Node {
 
   bool is_up() const { return state == State::up; }
   bool is_following() const { return facts.is_linked && !is_unheard; }
+  bool is_full() const;  // it has as many connections as it accepts
+  // It is full, or answers with an error that is not about the login of who asks.
+  bool turns_clients_away() const { return is_full() || (refuses_login && !concerns_login(error)); }
   // Returns whether its own link to that node works, or nothing if it does not say.
   std::optional<bool> reaches(const std::string& address) const;
   std::set<std::string> missed_peers() const;  // all nodes that it does not reach
@@ -73,6 +76,7 @@ class Survey {
   explicit Survey(const client::Deployment& deployment);
 
   Kind kind() const { return kind_; }
+  bool is_encrypted() const { return is_encrypted_; }
   const std::map<std::string, Node>& nodes() const { return nodes_; }  // by address
   const std::map<std::size_t, Group>& groups() const { return groups_; }
   const Group* find_group(const std::string& address) const;  // null if the node is in no group
@@ -107,7 +111,8 @@ class Survey {
   void on_hello(Bytes message, UnixMs now);  // a message that a Sentinel has published
   void on_slot_map(const topology::SlotMap& map);
   void on_failure(const std::string& address, Bytes why, UnixMs now, bool refuses_login = false);
-  void on_machine(const std::string& address, const std::string& machine);
+  void on_machine(const std::string& address, const std::string& machine,
+                  const std::string& host_name = "");
   // Forgets the node, unless it has answered since.
   void on_removed(const std::string& address, UnixMs when);
   // Derives states and groups from the events so far. This may remove nodes.
@@ -141,6 +146,7 @@ class Survey {
 
   Kind kind_ = Kind::servers;
   std::uint32_t slot_count_ = 0;
+  bool is_encrypted_ = false;
   std::map<std::string, Node> nodes_;
   // Addresses that the user gave for nodes that are known under a different address. If the IP
   // addresses of all nodes change, no node is left to report the new ones, but a host name still
@@ -168,6 +174,8 @@ class Survey {
 
 // Returns why the settings of this node keep it from being promoted, or an empty text.
 Bytes why_never_promoted(const Node& node);
+// Whether the server would accept writes as a primary only while its Sentinels answer.
+bool needs_lease(const Node& node);
 std::string machine_of(const std::string& address);
 // Returns the name of a group that the user has given as a URL.
 std::string group_name_of(const client::Origin& group);

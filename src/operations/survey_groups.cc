@@ -13,13 +13,6 @@ constexpr int kChainMax = 8;  // replicas of replicas
 
 }  // namespace
 
-Bytes why_never_promoted(const Node& node) {
-  if (node.facts.priority == 0) return "has replica-priority 0";
-  if (node.has_no_failover) return "has cluster-replica-no-failover set";
-  if (node.facts.is_in_quorum_mode && node.facts.voter.empty()) return "is not a voter";
-  return {};
-}
-
 std::size_t Survey::group_of(Node& node, int depth) {
   if (node.facts.is_replica && depth < kChainMax) {
     const auto primary = nodes_.find(node.facts.primary);

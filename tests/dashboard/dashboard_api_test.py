@@ -137,6 +137,8 @@ test_the_page_without_a_mouse.limit_s = BROWSER_LIMIT_S
 def test_what_a_node_tells_in_a_browser(nodes: Nodes):
     primary, replica = nodes.banyan(), nodes.banyan()
     replica.follow(primary)
+    for node in (primary, replica):
+        node.call("GET", "greeting")
     use_browser(start(nodes, primary, 2), "insight")
 
 

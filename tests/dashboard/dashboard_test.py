@@ -113,7 +113,8 @@ def test_a_cluster_fails_over(nodes: Nodes):
                    if cluster_info(node)["cluster_slots_assigned"] == "16384"]
         for node in knowing:
             node.call("CLUSTER", "DELSLOTS", 17)
-        return not knowing and page.deployment()["headline"] == "Slot 17 has no owner."
+        return not knowing and page.deployment()["headline"] == \
+            "No slot is served. Slot 17 has no owner."
     wait_until(is_unassigned, lambda: page.deployment()["headline"], 30)
 
 

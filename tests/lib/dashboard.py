@@ -30,6 +30,7 @@ class Dashboard(Node):
     def __init__(self, folder: Path, words: list[str], tls: Certificates | None = None):
         super().__init__(dashboard_path(), folder, {}, tls=tls)
         self.words = words
+        self.admin_password = ""  # for requests that have none of their own
 
     @property
     def state_file(self) -> Path:
@@ -59,7 +60,7 @@ class Dashboard(Node):
     def fetch(self, path: str, password: str = "", user: str = "admin", body: dict | None = None,
               **headers: str) -> tuple[int, bytes]:
         """The status and the body of the answer. With a body, a POST."""
-        if password:
+        if password := password or self.admin_password:
             login = base64.b64encode(f"{user}:{password}".encode()).decode()
             headers["Authorization"] = f"Basic {login}"
         connection = self.open_http()

@@ -117,7 +117,8 @@ def check_schema(kubernetes: Kubernetes):
             ({"durability": "quorum", "storage": {"ephemeral": True}}, "need volumes"),
             ({"mode": "cluster", "services": {"main": {"type": "NodePort"}}}, "through proxies"),
             ({"backup": {"to": "folder"}}, "on a claim"),
-            ({"passwords": {"grace": "1 h"}}, "grace")):
+            ({"backup": {"to": "s3://b/shop", "keep": "6m"}}, "ambiguous"),
+            ({"passwords": {"grace": "soon"}}, "grace")):
         assert words in refusal_of(lambda: Banyan(kubernetes, "wrong").create(**spec)), spec
 
 
@@ -190,6 +191,26 @@ def test_clients_notice_neither_a_new_authority_nor_a_new_internal_password(node
             assert client.call("AUTH", password) == "OK"
 
 
+@proof(limit_s=900)
+def test_pods_meet_a_quota_and_leave_their_ids_to_openshift(nodes: Nodes):
+    with started(nodes) as kubernetes:
+        install_operator(kubernetes, PACKAGES)
+        kubernetes.kubectl("create quota team --hard=limits.cpu=20,limits.memory=20Gi,"
+                           "requests.cpu=20,requests.memory=20Gi")
+        kubernetes.kubectl("annotate namespace default openshift.io/sa.scc.uid-range=1000/1000")
+        shop = Banyan(kubernetes, "shop").create(copies=2, proxies=1, storage={"ephemeral": True})
+        pods = shop.wait_ready().pods()
+        assert len(pods) == 6
+        for name, pod in pods.items():
+            assert not {"runAsUser", "runAsGroup", "fsGroup"} & set(pod["spec"]["securityContext"])
+            limits = pod["spec"]["containers"][0]["resources"]["limits"]
+            assert set(limits) == {"cpu", "memory"}, name
+        with shop.writer() as writer:
+            shop.change(requests={"restart": "1"}).wait_ready()
+            shop.wait(lambda: not uids(pods.values()) & uids(shop.pods().values()), "all are new")
+            check_unharmed(writer)
+
+
 def needs_previous(test):
     def skip(_: Nodes):
         raise Skip("it needs --previous, with the image and the chart beside that package")
@@ -217,11 +238,11 @@ def test_a_helm_upgrade_takes_over_the_resources_of_the_previous_operator(nodes:
         volumes, pods = uids(claims(kubernetes)), uids(pinned.pods().values())
         kubernetes.run("helm", "upgrade", "banyan", PACKAGES / "banyan-operator.tgz", *helm,
                        "--reuse-values", "--set", f"image={NEXT_IMAGE}")
+        group.wait(lambda: {pod["spec"]["containers"][0]["image"] for pod in group.pods().values()}
+                   == {NEXT_IMAGE}, "all pods have the new image", 600)
         for each in (group, pinned):
-            each.wait(lambda: status(each).get("primary"), "the definition has the new fields", 120)
             each.wait_ready()
-        assert {pod["spec"]["containers"][0]["image"] for pod in group.pods("server").values()} == \
-            {NEXT_IMAGE}
+        assert status(group)["backupDestination"], "the definition has the new fields"
         assert uids(claims(kubernetes)) == volumes and uids(pinned.pods().values()) == pods
         assert "Delete" not in kubernetes.kubectl("get statefulsets -o jsonpath={..whenScaled}")
         assert "banyans" in kubernetes.kubectl("get clusterrole edit --output json")

@@ -4,6 +4,7 @@ import subprocess
 
 from lib.cluster import make_cluster
 from lib.nodes import Nodes, server_path
+from lib.proxy import start_proxy
 from lib.sites import Sites
 from lib.switches import start_sentinel
 from lib.wait import wait_until
@@ -151,7 +152,7 @@ def test_doctor_asks_the_voters_that_a_cluster_names(nodes: Nodes):
     assert "[voter" not in said and "[few_voters]" not in said, said
     replicas[0].kill()
     said = banyan("doctor", "127.0.0.1", primary.port, status=1)
-    assert "2 of 3 voters answer" in said and f"  {replicas[0].address} is down" in said, said
+    assert "2 of 3 voters answer" in said and f"{replicas[0].address} is down" in said, said
 
 
 def test_the_doctor_reports_a_site_without_a_link(nodes: Nodes):
@@ -189,4 +190,46 @@ def test_the_doctor_does_not_judge_what_it_cannot_see(nodes: Nodes):
     said = banyan("doctor", primary.port, status=None)
     assert f"Unknown: 127.0.0.2:{replica.port} refuses the login from here." in said, said
     assert "Nothing is wrong" not in said, said
-    assert all(line.startswith("  Unknown: ") for line in said.splitlines() if line.endswith("]"))
+    assert all(line.lstrip(" -").startswith("Unknown: ") for line in said.splitlines()
+               if line.endswith("]"))
+
+
+def test_the_doctor_examines_what_is_behind_a_proxy(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan(replica_priority=0)
+    replica.follow(primary)
+    sentinel = start_sentinel(nodes, primary)
+    proxy = start_proxy(nodes, f"redis+sentinel://127.0.0.1:1,{sentinel.address}/g", "--timeout",
+                        "1000")
+    said = banyan("doctor", proxy.address, status=1)
+    assert ", proxy\n" in said and f"{replica.address} has replica-priority 0" in said, said
+    assert "[proxy_failing]" not in said, said
+    primary.kill()
+    said = wait_until(lambda: (text := banyan("doctor", proxy.address, status=1)).count(
+        f"  {primary.address} is down.") and text, "the Sentinel confirms it", 40)
+    assert f"  - Requests through the proxy {proxy.address} fail." in said, said
+
+
+def test_the_doctor_examines_the_other_services(nodes: Nodes):
+    server, file = nodes.banyan(), nodes.folder / "backup@shop.conf"
+    text = f"source redis://{server.address}\nto {nodes.folder}/backups\n"
+    file.write_text(f"{text}key-file {nodes.folder}/absent\n")
+    said = banyan("doctor", file, status=1)
+    assert f"banyan-backup@shop does not run, so no backups are taken. Its key-file " \
+        f"{nodes.folder}/absent does not exist. [backup_down]" in said, said
+    file.write_text(text)
+    with subprocess.Popen([server_path().with_name("banyan"), "backup", file],
+                          stderr=subprocess.DEVNULL) as program:
+        try:
+            wait_until(lambda: "backup_age_seconds" in server.info(), "it has reported", 30)
+            said = banyan("doctor", file, status=None)
+            assert "banyan-backup@shop: running" in said and "[backup" not in said, said
+        finally:
+            program.kill()
+
+
+def test_the_error_of_a_full_server_is_an_outage(nodes: Nodes):
+    server = nodes.banyan()
+    with server.client() as client:
+        client.call("CONFIG", "SET", "maxclients", 1)
+        said = banyan("doctor", server.port, status=1)
+    assert f"{server.address} refuses new connections. It reports: " in said, said

@@ -162,13 +162,18 @@ def chart_files(image: str) -> dict[str, str]:
              "HOOK": "helm.sh/hook: pre-upgrade, "
                      "helm.sh/hook-delete-policy: 'before-hook-creation,hook-succeeded'"}
 
+    def template(file: str) -> str:
+        usual = "{requests: {cpu: 50m, memory: 64Mi}}"
+        return filled(file, words).replace(
+            usual, "{{ with .Values.resources }}{{ toJson . }}{{ else }}" + usual + " {{ end }}")
+
     def unless_namespaced(file: str) -> str:
-        return f"{{{{ if not .Values.namespaced }}}}\n{filled(file, words)}{{{{ end }}}}\n"
+        return f"{{{{ if not .Values.namespaced }}}}\n{template(file)}{{{{ end }}}}\n"
     return {"Chart.yaml": f"apiVersion: v2\nname: banyan-operator\nversion: {version()}\n"
                           "description: The operator of the Banyan data store\n",
             "values.yaml": filled("values.yaml", {"IMAGE": image}),
             "crds/resource.yaml": (SOURCES / "resource.yaml").read_text(),
-            "templates/operator.yaml": filled("operator.yaml", words),
+            "templates/operator.yaml": template("operator.yaml"),
             "templates/user-roles.yaml": unless_namespaced("user-roles.yaml"),
             "templates/upgrade-hook.yaml": unless_namespaced("upgrade-hook.yaml")}
 

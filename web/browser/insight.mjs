@@ -39,7 +39,8 @@ await browse(async (open, shot) => {
   const panel = page.getByRole("region", { name: /^127\.0\.0\.1:/ });
   const show = (name) => panel.getByRole("button", { name, exact: true }).click();
   await show("Latency");
-  await panel.getByRole("cell", { name: "info", exact: true }).waitFor();
+  await panel.getByRole("cell", { name: "get", exact: true }).waitFor();
+  assert.equal(await panel.getByRole("cell", { name: "info", exact: true }).count(), 0);
   await shot(page, "latency");
   await show("Clients");
   await panel.getByRole("cell", { name: "banyan-dashboard" }).first().waitFor();

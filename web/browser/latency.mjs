@@ -63,7 +63,7 @@ async function checkLatency(open, shot) {
 
   const replies = { ...state.replies, "/api/user": () => ({ name: "ann", role: "look" }) };
   const limited = await open("dark", 1280, 720, "/latency", { ...state, replies });
-  await limited.getByText("This needs the role read").waitFor();
+  await limited.getByText("so it needs the role read").waitFor();
   await limited.getByRole("button", { name: "Find the hottest keys", disabled: true }).waitFor();
   await shot(limited, "latency-dark");
 }

@@ -17,7 +17,7 @@ await browse(async (open, shot) => {
     await panel.getByRole("alert").filter({ hasText: `'${command}` }).waitFor();
   }
   await show("Latency");
-  await panel.getByRole("cell", { name: "info", exact: true }).waitFor();
+  await panel.getByRole("cell", { name: "set", exact: true }).waitFor();
   await show("Console");
   await panel.getByRole("checkbox", { name: "Allow changes" }).check();
   await panel.getByRole("combobox", { name: "Command" }).pressSequentially("GET greeting\n");

@@ -56,7 +56,7 @@ export async function browse(use, timezoneId = undefined) {
     page.on("console", (message) => message.type() === "error" && assert.fail(message.text()));
     await page.goto(url + path);
     const headline = page.getByRole("heading", { level: 1 });
-    await headline.filter({ hasText: /Serving|Slots|can be reached/ }).waitFor();
+    await headline.filter({ hasText: /Serving|[Ss]lot|can be reached/ }).waitFor();
     return page;
   };
   const shot = async (page, name) => {

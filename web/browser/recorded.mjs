@@ -15,6 +15,7 @@ export function makeNode(address, primary, more = {}) {
     keys: 4.1e6, version: "Banyan 1.0.0", started: now - 1e9, zone: "",
     lag_ms: primary ? Math.round(4 * load) : null, cpu_percent: Math.round(25 * load),
     p99_us: Math.round(200 * load), hit_percent: 95 + load, evictions_per_s: 0, voter: false,
+    errors_per_s: 0, unserved_percent: null,
     promotable: true, site: "", sites: [], relays: [], ...more,
   };
 }
@@ -36,7 +37,7 @@ function totalsOf(nodes) {
     memory_bytes: sum(primaries, "memory_bytes"), keys: sum(primaries, "keys"),
     memory_max_bytes: sum(primaries, "memory_max_bytes"), p99_us: most("p99_us"),
     tool_requests_per_s: 105, hit_percent: 96.2, evictions_per_s: 0, lag_ms: most("lag_ms") || null,
-    cpu_percent: most("cpu_percent"),
+    cpu_percent: most("cpu_percent"), errors_per_s: 0, unserved_percent: 0,
   };
 }
 
@@ -45,7 +46,7 @@ function makeHistory(figures, range_s) {
   const history = { end: now, step_ms: (range_s * 1000) / 300 };
   const swings = {
     requests_per_s: 0.3, p99_us: 0.6, hit_percent: 0.02, evictions_per_s: 0, memory_bytes: 0.02,
-    keys: 0.02, clients: 0.05, cpu_percent: 0.3, lag_ms: 0.8,
+    keys: 0.02, clients: 0.05, cpu_percent: 0.3, lag_ms: 0.8, errors_per_s: 0, unserved_percent: 0,
   };
   for (const [name, swing] of Object.entries(swings))
     history[name] = Array.from({ length: 300 }, (_, i) => {

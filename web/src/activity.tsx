@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { get } from "./api";
 import { restoreLink, useHasBackups } from "./backups";
 import { HistoryFailure, Tiles, useHistory } from "./charts";
+import type { Measure } from "./charts";
 import { Jobs } from "./operation";
 import { Empty, Linked, Panel, Table } from "./parts";
 import type { Column } from "./parts";
@@ -12,6 +13,9 @@ import type { Entry, Store } from "./store";
 import * as text from "./text";
 
 const PATTERNS_MS = 600_000;
+const MEASURES: Measure[] = [
+  "unserved_percent", "errors_per_s", "requests_per_s", "p99_us", "lag_ms",
+];
 
 // Returns what shows an event, with the keys that a user has changed and the way to get them back.
 function useEventCell(store: Store) {
@@ -50,8 +54,8 @@ function Events({ store }: { store: Store }) {
     return (
       <Panel title="Events">
         <Empty title="Nothing has happened to the nodes">
-          When a primary is replaced, a node stops answering or returns, or a user deletes keys, it
-          is listed here and marked in the charts.
+          Outages, new primaries, nodes that stop answering or return, and keys that users delete
+          are listed here and marked in the charts.
         </Empty>
       </Panel>
     );
@@ -84,7 +88,7 @@ export function Activity({ store }: { store: Store }) {
         <RangePicker history={history} />
       </div>
       <HistoryFailure history={history} />
-      <Tiles history={history} measures={["requests_per_s", "p99_us", "lag_ms"]} />
+      <Tiles history={history} measures={MEASURES} />
       <div class="pairs activity">
         <Events store={store} />
         <Panel title="Operations">

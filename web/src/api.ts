@@ -9,6 +9,8 @@ export interface User {
   role: Role;
 }
 
+export const NO_ACCOUNT = "local"; // the name of everybody at a dashboard without users
+
 export const may = (user: User | null, role: Role) =>
   user !== null && ROLES.indexOf(user.role) >= ROLES.indexOf(role);
 

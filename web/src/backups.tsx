@@ -1,6 +1,6 @@
 // The backups of banyan-backup, the times that can be restored, and the form for a restore.
 import { useContext, useState } from "preact/hooks";
-import { get } from "./api";
+import { get, may } from "./api";
 import { Action, Jobs, Missing, Session, untilReady } from "./operation";
 import { Facts, Failure, Loading, Panel } from "./parts";
 import { usePoll } from "./poll";
@@ -9,7 +9,8 @@ import type { Store } from "./store";
 import * as text from "./text";
 import { TimeField } from "./time_field";
 
-const INTERVAL_MS = 15_000;
+const INTERVAL_MS = 5000;
+const CURRENT_MS = 60_000; // a log that ends earlier than this has stopped
 
 interface Backup {
   time: number;
@@ -30,6 +31,8 @@ interface Listing {
   backups: Backup[];
   ranges: Range[];
   problems: string[];
+  listed: number; // when, by the clock of the dashboard
+  lacks_key: boolean; // the latest backup is encrypted, and the dashboard has no key file
 }
 
 // A time is in milliseconds. Null stands for the latest one, and NaN for one that is being typed.
@@ -43,7 +46,7 @@ const list = () => untilReady<Listing>(() => get("/api/backups"), () => true);
 
 // Returns whether the dashboard knows of backups. It asks only if `isWanted`.
 export const useHasBackups = (isWanted: boolean) =>
-  Boolean(usePoll(isWanted ? "backups" : "", list, () => 4 * INTERVAL_MS).reply?.backups?.length);
+  Boolean(usePoll(isWanted ? "backups" : "", list, () => 12 * INTERVAL_MS).reply?.backups?.length);
 
 // Opens the form with this time and these keys. Names of keys are not sent to web servers.
 export const restoreLink = (time: number, pattern = "") =>
@@ -118,6 +121,28 @@ function Summary({ listing: { backups, ranges } }: { listing: Listing }) {
   return <div class="backup-facts"><Facts large facts={facts} /></div>;
 }
 
+// What a restore would bring back if the data were lost at this moment.
+function Present({ listing: { ranges, listed, lacks_key } }: { listing: Listing }) {
+  const last = ranges.at(-1);
+  if (!last) return <p class="notice bad">Nothing can be restored now.</p>;
+  const age = Math.max(listed - last.to, 0);
+  const loss = `the writes of the last ${text.span(Math.max(age, 1000))}`;
+  return (
+    <>
+      <p class={age > CURRENT_MS ? "notice warn" : "notice"}>
+        {`A restore would now bring back the state of ${text.clock(last.to)}, without ${loss}.`}
+        {age > CURRENT_MS && " The writes are not being recorded."}
+      </p>
+      {lacks_key && (
+        <p class="notice bad">
+          The backups are encrypted. To restore them here, start the dashboard
+          with <code>--backups-key-file</code>.
+        </p>
+      )}
+    </>
+  );
+}
+
 function Radio(props: { name: string; label: string; on: boolean; set: () => void }) {
   return (
     <label>
@@ -151,7 +176,7 @@ function TimeStep({ listing: { ranges }, time, choose }: Chosen) {
 }
 
 function Restore({ store, ...chosen }: Chosen & { store: Store }) {
-  const { plan } = useContext(Session);
+  const { user, plan } = useContext(Session);
   const { slots, groups } = store.summary!;
   const isOneTarget = slots > 0 || groups.length === 1;
   const [typed, setInto] = useState<string | null>(null); // null: this deployment
@@ -214,7 +239,11 @@ function Restore({ store, ...chosen }: Chosen & { store: Store }) {
         </fieldset>
       </div>
       <footer>
-        <span class="hint">The preview reads the backup, and counts the keys that exist.</span>
+        <span class="hint">
+          {may(user, "operate")
+            ? "The preview reads the backup, and counts the keys that exist."
+            : "A restore needs the role operate, which the dashboard's --users-file can give you."}
+        </span>
         <Action
           role="operate"
           class="start push"
@@ -322,6 +351,7 @@ export function Backups({ store }: { store: Store }) {
         />
       ) : (
         <>
+          <Present listing={listing} />
           <section class="panel" aria-label="Times that can be restored">
             <header>
               <h2>Times that can be restored</h2>

@@ -26,8 +26,13 @@ const MEASURES: Record<Measure, Scale & { name: string; ofAll?: string }> = {
   lag_ms: { name: "Replication lag", show: text.millis, least: 10, ofAll: "worst replica" },
   cpu_percent: { name: "CPU", show: text.percent, least: 10, ofAll: "busiest node" },
   clients: { name: "Clients", show: text.count, least: 4 },
+  errors_per_s: { name: "Errors", show: text.rate, least: 4 },
+  unserved_percent: { name: "In an outage", show: text.percent, least: 100, most: 100 },
 };
-export const ALL_MEASURES = Object.keys(MEASURES) as Measure[];
+// Those that each node has.
+export const ALL_MEASURES = (Object.keys(MEASURES) as Measure[]).filter(
+  (measure) => measure !== "unserved_percent",
+);
 
 const TOOLS = "Monitoring, replication, Sentinels, backups and relays";
 const REFRESH_MS_MIN = 2000;
@@ -88,7 +93,8 @@ function curveOf(history: History, measure: Measure, limit: number): Curve {
     return { name: address === node ? "" : address, values };
   };
   const samplesOf = (address: string) => reply?.nodes?.find((each) => each.address === address);
-  const lines = history.lines.map((address) => lineOf(address, samplesOf(address)));
+  const named = measure === "unserved_percent" ? [] : history.lines;
+  const lines = named.map((address) => lineOf(address, samplesOf(address)));
   if (lines.length === 0) lines.push(lineOf(node, reply));
   if (isCurrent) times.push(to);
   // A long range ends with its last complete step, and newer events are drawn at that end.

@@ -6,7 +6,7 @@ import { DeletionDialog, DeletionProgress, useDeletion } from "./deletion";
 import { Browser, KeyRows, KeyTable, exactly, idOf, keysText } from "./key_list";
 import { KeyTree } from "./key_tree";
 import type { Order, Tree } from "./key_tree";
-import { Action, Session } from "./operation";
+import { Action, Locked, Session } from "./operation";
 import { Empty, Loading } from "./parts";
 import { Search } from "./search";
 import * as text from "./text";
@@ -300,10 +300,5 @@ export function Data({ groups }: { groups: string[] }) {
   }, []);
   if (!user) return <Loading />;
   if (may(user, "read")) return <Database key={place.db ?? ""} place={place} groups={groups} />;
-  return (
-    <section class="panel empty">
-      <strong>Keys and values need the role read.</strong>
-      <p>Your role is {user.role}.</p>
-    </section>
-  );
+  return <section class="panel"><Locked what="Seeing keys and values" role="read" /></section>;
 }

@@ -1,7 +1,7 @@
 // The commands apply and restart of banyan-deploy, with the plan and the lines that they print.
 import { useContext, useEffect, useState } from "preact/hooks";
 import { get, may, post } from "./api";
-import { Action, Jobs, Missing, Session, untilReady } from "./operation";
+import { Action, Jobs, Locked, Missing, Session, untilReady } from "./operation";
 import type { Plan } from "./operation";
 import { Loading } from "./parts";
 import type { Job, Store } from "./store";
@@ -27,10 +27,6 @@ function useReply<T>(ask: (() => Promise<T>) | null, occasion: unknown[]) {
   return state;
 }
 
-function Locked({ what }: { what: string }) {
-  return <div class="empty"><p>{what} needs the role operate.</p></div>;
-}
-
 function Differences({ described, last }: { described: Described; last: Job | undefined }) {
   const { user, plan } = useContext(Session);
   const isAllowed = may(user, "operate");
@@ -46,7 +42,7 @@ function Differences({ described, last }: { described: Described; last: Job | un
         <span class="hint mono">{described.description}</span>
       </header>
       <div>
-        {!isAllowed && <Locked what="Seeing the plan" />}
+        {!isAllowed && <Locked role="operate" what="Seeing the plan" />}
         {isAllowed && isRunning && (
           <p class="notice active">The servers are compared again when the operation has ended.</p>
         )}
@@ -104,7 +100,7 @@ function Output({ job }: { job: Job | undefined }) {
       {!job && (
         <div class="empty"><p>The steps of the latest operation will be shown here.</p></div>
       )}
-      {job && !isAllowed && <Locked what="Seeing the steps" />}
+      {job && !isAllowed && <Locked role="operate" what="Seeing the steps" />}
       {error && <p role="alert">{error}</p>}
       {job && reply && (
         <div class="output" tabIndex={0}><pre>{reply.lines.join("\n")}</pre></div>

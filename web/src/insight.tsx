@@ -7,7 +7,7 @@ import { ALL_MEASURES, HistoryFailure, Tiles, useHistory } from "./charts";
 import { Console } from "./console";
 import { SLOW_COLUMNS } from "./latency";
 import type { SlowEntry } from "./latency";
-import { Session } from "./operation";
+import { Locked, Session } from "./operation";
 import { Empty, Loading, Share, Table, figure } from "./parts";
 import type { Column } from "./parts";
 import { RangePicker } from "./range";
@@ -65,8 +65,9 @@ function Slow({ node }: TabProps) {
 }
 
 function Latency({ node }: TabProps) {
-  type Command = { name: string; calls: number; us: number; p99_us: number };
-  const [commands, error] = useReply<Command[]>("/api/node/latency", node);
+  type Command = { name: string; calls: number; us: number; p99_us: number; tool?: boolean };
+  const [all, error] = useReply<Command[]>("/api/node/latency", node);
+  const commands = all?.filter((command) => !command.tool);
   const total = commands?.reduce((sum, command) => sum + command.us, 0) || 1;
   const share = ({ us }: Command) => (
     <Share part={us} whole={total}>{text.percent((us * 100) / total)}</Share>
@@ -84,7 +85,7 @@ function Latency({ node }: TabProps) {
       error={error}
       columns={columns}
       rows={commands?.toSorted((a, b) => b.us - a.us)}
-      empty="No command has run"
+      empty="No command of an application has run"
       note={<>These are totals since the node started. <a href={present}>See what runs now.</a></>}
     />
   );
@@ -152,9 +153,7 @@ export function Insight({ node, store }: TabProps) {
   // The history of a silent node is still known, but the node cannot be asked for anything else.
   const chosen = node.state === "up" ? wanted : TABS[0];
   const obstacleOf = (tab: (typeof TABS)[number]) => {
-    if (tab === TABS[0]) return undefined;
-    if (node.state !== "up") return "the node does not answer";
-    return may(user, tab.role) ? undefined : `needs the role ${tab.role}`;
+    return tab === TABS[0] || node.state === "up" ? undefined : "the node does not answer";
   };
   return (
     <>
@@ -173,7 +172,11 @@ export function Insight({ node, store }: TabProps) {
         ))}
         {chosen === TABS[0] && <RangePicker />}
       </div>
-      <chosen.Part key={`${node.address} ${chosen.name}`} node={node} store={store} />
+      {chosen.role === "look" || may(user, chosen.role) ? (
+        <chosen.Part key={`${node.address} ${chosen.name}`} node={node} store={store} />
+      ) : (
+        <Locked what={`The ${chosen.name.toLowerCase()}`} role={chosen.role} />
+      )}
     </>
   );
 }

@@ -2,7 +2,7 @@
 import { useContext, useState } from "preact/hooks";
 import { get, may, post } from "./api";
 import { HistoryFailure, Tiles, useHistory } from "./charts";
-import { Action, Session } from "./operation";
+import { Action, Locked, Session } from "./operation";
 import { Empty, Failure, Loading, Panel, Share, Table, byName, figure } from "./parts";
 import type { Column } from "./parts";
 import { worst } from "./places";
@@ -95,7 +95,8 @@ function Commands({ polled, hasNodes }: { polled: Polled<Report>; hasNodes: bool
       {!rows && !polled.error && <Loading />}
       {rows?.length === 0 && (
         <Empty title="No command was measured">
-          The commands that clients run are listed here, with the most expensive one first.
+          The commands of applications are listed here, with the most expensive one first. Those
+          of monitoring and replication are left out.
         </Empty>
       )}
       {!!rows?.length && <Table columns={columns} rows={rows} keyOf={(each) => each.name} tall />}
@@ -143,7 +144,7 @@ function SlowLog({ node, hasNodes }: { node: string; hasNodes: boolean }) {
   if (user && !may(user, "read"))
     return (
       <Panel title="Slow log">
-        <Empty title="This needs the role read">The slow log contains keys and values.</Empty>
+        <Locked what="The slow log contains keys and values, so it" role="read" />
       </Panel>
     );
   return (

@@ -1,7 +1,7 @@
 // Operations: a dialog that shows what one will do before it begins, and the jobs that run.
 import { createContext } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import { Refusal, may, post } from "./api";
+import { NO_ACCOUNT, Refusal, may, post } from "./api";
 import type { Role, User } from "./api";
 import { Loading, Share } from "./parts";
 import type { Job } from "./store";
@@ -54,6 +54,31 @@ export function Action(props: {
     >
       {props.label}
     </button>
+  );
+}
+
+// Stands in the place of what the user may not see. `what` is the subject of a sentence.
+export function Locked({ what, role }: { what: string; role: Role }) {
+  const { user } = useContext(Session);
+  if (!user) return <Loading />;
+  return (
+    <div class="empty">
+      <strong>{`${what} needs the role ${role}`}</strong>
+      <p>
+        Your role is {user.role}.{" "}
+        {user.name === NO_ACCOUNT ? (
+          <>
+            This dashboard has no users. Start it with <code>--password-file FILE</code>, and log in
+            as <code>admin</code>, or give it a <code>--users-file</code>.
+          </>
+        ) : (
+          <>
+            Whoever runs this dashboard can write <code>{role}</code> after your
+            name, <code>{user.name}</code>, in its <code>--users-file</code>, and restart it.
+          </>
+        )}
+      </p>
+    </div>
   );
 }
 

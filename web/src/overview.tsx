@@ -1,51 +1,18 @@
-// The view Overview: problems, the main figures with their charts, and the topology.
+// The view Overview: incidents, the main figures with their charts, and the topology.
 import { bandsOf, widthOf } from "./cards";
 import { ALL_MEASURES, HistoryFailure, Tiles, useHistory } from "./charts";
-import { Empty, Linked, Panel } from "./parts";
+import { Incidents } from "./incidents";
+import { Empty, Panel } from "./parts";
 import { gridOf } from "./places";
 import { RangePicker } from "./range";
 import { hasMap } from "./servers";
-import type { Problem, Store, Summary } from "./store";
+import type { Store, Summary } from "./store";
 import * as text from "./text";
 import { Topology, useDensity } from "./topology";
 
-const PROBLEMS_MAX = 5; // shown at once, the worst first
 const EVENTS_MAX = 20;
 const MAIN_MEASURES = 4; // they stand above the topology, and the others below it
 const CARDS_BESIDE_EVENTS_MAX = 4; // a wider topology needs the whole row
-
-function Problems({ store }: { store: Store }) {
-  const list = (problems: Problem[]) =>
-    problems.map((problem) => (
-      <li key={problem.text} class={problem.unknown ? "unknown" : problem.level}>
-        <div>
-          {problem.unknown && <span class="tag">unknown</span>}
-          <Linked words={problem.text} store={store} />
-          {(problem.evidence || problem.remedy) && (
-            <dl>
-              {problem.evidence && <><dt>Evidence</dt><dd>{problem.evidence}</dd></>}
-              {problem.remedy && <><dt>Remedy</dt><dd><code>{problem.remedy}</code></dd></>}
-            </dl>
-          )}
-        </div>
-        <time title={text.clock(problem.since)}>{text.length(problem.since)}</time>
-      </li>
-    ));
-  const all = store.summary!.problems;
-  const isLong = all.length > PROBLEMS_MAX + 1;
-  const first = isLong ? all.slice(0, PROBLEMS_MAX) : all;
-  return (
-    <>
-      <ul class="problems" aria-live="polite" aria-label="Problems">{list(first)}</ul>
-      {isLong && (
-        <details class="more">
-          <summary>{`${all.length - PROBLEMS_MAX} more problems`}</summary>
-          <ul class="problems" aria-label="More problems">{list(all.slice(PROBLEMS_MAX))}</ul>
-        </details>
-      )}
-    </>
-  );
-}
 
 function kindOf(store: Store): string {
   if (store.summary!.kind === "cluster") return "Cluster";
@@ -115,7 +82,7 @@ export function Overview({ store }: { store: Store }) {
   // Hundreds of nodes come before the charts, so that all of them are on the first screen.
   return (
     <>
-      <Problems store={store} />
+      <Incidents store={store} />
       {density === "marks" && topology}
       <div class="toolbar">
         <Outline store={store} />

@@ -2,7 +2,7 @@
 import { render } from "preact";
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { get } from "./api";
+import { NO_ACCOUNT, get } from "./api";
 import type { User } from "./api";
 import { KeysDialog, useKeys } from "./keyboard";
 import { LoggedOut, otherTabs } from "./logout";
@@ -19,7 +19,6 @@ import { findView, offeredViews } from "./views";
 
 const AGE_MS = 5000; // so often the ages on the page advance, even if nothing else changes
 const USER_MS = 600_000; // so often the role of the user is read again
-const NO_ACCOUNT = "local"; // the name of everybody at a dashboard without users
 
 // A banyan tree: a crown, a trunk and two aerial roots.
 const LOGO =
@@ -114,12 +113,27 @@ function Headline({ store: { summary, activity, lostSince } }: { store: Store })
   );
 }
 
+// Otherwise a view that is made from the servers' answers would pass for complete.
+function SilentGroups({ store }: { store: Store }) {
+  const silent = store.summary!.groups.filter(
+    (group) => store.nodes.get(group.primary)?.state !== "up",
+  );
+  if (silent.length === 0 || store.summary!.level === "fine") return null;
+  const names = silent.length > 3 ? `${silent.length} groups` : silent.map((each) => each.name);
+  return (
+    <p class="notice warn">
+      {`No primary answers for ${[names].flat().join(", ")}, so this view may be incomplete.`}
+    </p>
+  );
+}
+
 function Content({ store, path, filter }: { store: Store; path: string; filter: string }) {
   const { view, rest } = findView(path);
   if (!store.summary) return <Loading />;
   return (
     <>
       <Troubles store={store} />
+      {["/data", "/slots", "/latency"].includes(path) && <SilentGroups store={store} />}
       {path !== "/activity" && <Jobs jobs={store.jobs.filter((job) => job.ended === 0)} />}
       {view && <view.Show store={store} rest={rest} filter={path === "/nodes" ? filter : ""} />}
       {!view && <Empty title="There is no such view" />}

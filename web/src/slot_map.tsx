@@ -24,6 +24,13 @@ const PHASES: Record<string, string> = {
   cancelled: "cancelled",
 };
 
+const OUTAGES: Record<string, string | undefined> = {
+  all: "Not served",
+  writes: "Takes no writes",
+  new_clients: "Takes no new clients",
+};
+const outageOf = (group: Group) => (isBare(group) ? undefined : OUTAGES[group.outage ?? ""]);
+
 export const countSlots = (ranges: Range[]) =>
   ranges.reduce((sum, [from, to]) => sum + to - from + 1, 0);
 
@@ -125,7 +132,9 @@ export function SlotMap({ store, chosen, choose, remove }: Props) {
     },
     onLostPointerCapture: () => (anchor.current = null),
   };
-  const hasNotes = moves.length > 0 || holes.length > 0 || (remove && groups.some(isBare));
+  const hasNotes =
+    moves.length > 0 || holes.length > 0 || groups.some(outageOf) ||
+    (remove && groups.some(isBare));
   const row = (group: Group) => {
     const leaving = moves.filter((move) => group.nodes.includes(move.from));
     const arriving = moves.filter((move) => group.nodes.includes(move.to));
@@ -136,7 +145,7 @@ export function SlotMap({ store, chosen, choose, remove }: Props) {
         <td class="number">{countSlots(group.slots)}</td>
         <td class="fill" title={text.slots(group.slots)}>
           <svg class="strip" role="img" aria-label={text.slots(group.slots) || "none"} {...drag}>
-            <Pieces ranges={group.slots} all={all} kind="owned" />
+            <Pieces ranges={group.slots} all={all} kind={outageOf(group) ? "hole" : "owned"} />
             <Pieces ranges={going} all={all} kind="leaving" />
             {arriving.map((move) => (
               <g key={`${move.job.number} ${move.from}`}>
@@ -149,6 +158,7 @@ export function SlotMap({ store, chosen, choose, remove }: Props) {
         </td>
         {hasNotes && (
           <td class="moving">
+            {outageOf(group) && <span class="tag bad">{outageOf(group)}</span>}
             {going.length > 0 && <div>{countSlots(going)} slots are leaving</div>}
             {arriving.map((move) => (
               <div key={`${move.job.number} ${move.from}`}>{describe(move, nameOf)}</div>

@@ -13,6 +13,8 @@ export interface Figures {
   clients: number | null;
   cpu_percent: number | null;
   lag_ms: number | null;
+  errors_per_s: number | null;
+  unserved_percent: number | null; // only for all nodes together
 }
 
 export interface Node extends Figures {
@@ -49,6 +51,7 @@ export interface Group {
   changed: number; // when it last got another primary
   former: string;
   silent_ms: number; // for so long the former one was silent
+  outage?: "none" | "writes" | "new_clients" | "all"; // what its clients cannot do
   nodes: string[];
   slots: [number, number][];
 }
@@ -60,6 +63,19 @@ export interface Problem {
   since: number;
   evidence?: string;
   remedy?: string;
+  advice?: string; // the part of the remedy that is not for a shell
+  mendable?: boolean; // the dashboard can carry the remedy out
+  code?: string;
+  subject?: string;
+}
+
+// The numbers are places in the list of problems.
+export interface Incident {
+  level: Problem["level"];
+  unknown?: boolean;
+  cause: number;
+  consequences: number[];
+  remedies: number[]; // those whose remedies are worth showing
 }
 
 export interface Summary {
@@ -68,6 +84,7 @@ export interface Summary {
   level: string;
   headline: string;
   problems: Problem[];
+  incidents?: Incident[];
   totals: Figures & { memory_max_bytes: number };
   groups: Group[];
   proxies: Proxy[];

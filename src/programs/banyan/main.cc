@@ -73,7 +73,10 @@ int main(int argc, char** argv) {
     }
     case Command::doctor: {
       net::KernelEnv env;
-      return doctor::run_doctor(env, parsed->arguments);
+      const auto set_client_tls = [&](const TlsOptions& tls) {
+        return env.set_client_tls(tls, {.is_checked = false});
+      };
+      return doctor::run_doctor(env, set_client_tls, parsed->arguments);
     }
     case Command::takeover: {
       net::KernelEnv env;

@@ -81,6 +81,9 @@ std::string describe_api();  // in OpenAPI 3
 inline constexpr Field kPlanField = {
     "plan", Field::Type::text, false,
     "The `plan` of the preview. Without it, the request only returns a preview."};
+inline constexpr Field kConfirmField = {
+    "confirm", Field::Type::number, false,
+    "The count that the preview has under `confirm`, if it has one."};
 void show_or_start(const Call& call, Bytes action, Result<Plan> plan);
 // Calls `next` once the survey has the present owners of the slots. The polls may not have seen a
 // move in a cluster that has just ended.

@@ -53,8 +53,11 @@ void show_slow(const Call& call) {
 }
 
 void write_command_stats(json::Writer& out, const CommandStats& stats) {
-  out.object(
-      {{"name", stats.name}, {"calls", stats.calls}, {"us", stats.us}, {"p99_us", stats.p99_us}});
+  out.object({{"name", stats.name},
+              {"calls", stats.calls},
+              {"us", stats.us},
+              {"p99_us", stats.p99_us},
+              {"tool", is_for_tools(stats.name)}});
 }
 
 void show_latency(const Call& call) {

@@ -31,6 +31,11 @@ std::string write_preview(json::Members first, const Plan& plan) {
 
 constexpr Field kPromotion[] = {{"node", Type::text, true, "The address of a replica."},
                                 kPlanField};
+constexpr Field kRemedy[] = {
+    {"code", Type::text, true, "The code of a problem that is marked as mendable."},
+    {"subject", Type::text, false, "Its subject."},
+    kPlanField,
+    kConfirmField};
 constexpr Field kNumber = {"job", Type::number, true, "The number of the job."};
 constexpr Field kBackup[] = {kPlanField};
 constexpr Field kJob[] = {kNumber};
@@ -38,6 +43,11 @@ constexpr Field kUndo[] = {kNumber, kPlanField};
 
 void promote(const Call& call) {
   show_or_start(call, "promote", plan_promotion(call.context.board.survey(), call.text("node")));
+}
+
+void mend(const Call& call) {
+  show_or_start(call, "remedy",
+                plan_remedy(call.context.board.survey(), call.text("code"), call.text("subject")));
 }
 
 void back_up(const Call& call) {
@@ -89,6 +99,8 @@ constexpr Route kOperationRoutes[] = {
      Answerer::leader},
     {"POST", "/api/promote", Role::operate, "Makes a replica the primary of its group.", kPromotion,
      promote, Answerer::leader},
+    {"POST", "/api/remedy", Role::operate, "Carries out the remedy of a problem.", kRemedy, mend,
+     Answerer::leader},
     {"POST", "/api/backup", Role::operate, "Makes one server of each group write a snapshot.",
      kBackup, back_up, Answerer::leader},
 };

@@ -46,10 +46,20 @@ void write_backups(const Call& call, const resp::Value& listing) {
   for (const resp::Value& backup : member(listing, "backups").items)
     if (const resp::Value& found = member(backup, "break"); !found.is_null())
       problems.push_back(member(found, "text").text);
-  call.reply({{"destination", call.context.programs->options().backups},
-              {"backups", json::list(member(listing, "backups").items, write_backup)},
-              {"ranges", json::list(member(listing, "ranges").items, write_range)},
-              {"problems", problems}});
+  const std::vector<resp::Value>& all = member(listing, "backups").items;
+  const ProgramOptions& options = call.context.programs->options();
+  const bool is_encrypted =
+      !all.empty() &&
+      std::ranges::any_of(member(all.back(), "bases").items, [](const resp::Value& base) {
+        return member(base, "object").text.ends_with(".age");
+      });
+  call.reply(
+      {{"destination", options.backups},
+       {"listed", call.context.env.unix_ms()},
+       {"lacks_key", is_encrypted && std::ranges::count(options.backup_words, "--key-file") == 0},
+       {"backups", json::list(member(listing, "backups").items, write_backup)},
+       {"ranges", json::list(member(listing, "ranges").items, write_range)},
+       {"problems", problems}});
 }
 
 void list_backups(const Call& call) {
@@ -150,8 +160,6 @@ void roll_out(const Call& call, const std::string& action) {
   });
 }
 
-constexpr Field kConfirmField = {"confirm", Field::Type::number, false,
-                                 "The count that the preview has under `confirm`, if it has one."};
 constexpr Field kRestore[] = {
     {"time", Field::Type::number, false, "In milliseconds since 1970. The default is the latest."},
     {"into", Field::Type::text, false, "HOST:PORT of a server. The default is this deployment."},

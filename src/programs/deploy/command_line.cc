@@ -58,28 +58,29 @@ options::Section render_options(CommandLine& told) {
 }
 
 options::Section rollout_options(CommandLine& told) {
-  return {.title = "For apply and restart",
-          .options = {
-              {.name = "--dry-run",
-               .help = "Only show the plan.",
-               .set = options::assign(told.is_dry, true)},
-              {.name = "--yes",
-               .help = "Do not ask before a plan that removes servers.",
-               .set = options::assign(told.is_confirmed, true)},
-              {.name = "--allow-eviction",
-               .help = "Do not ask before a plan that makes servers evict keys, refuse writes or "
-                       "lose their data. --yes does not include this.",
-               .set = options::assign(told.allows_eviction, true)},
-              {.name = "--timeout",
-               .value = "SECONDS",
-               .help = "Give up after this many seconds without progress. The default is 600.",
-               .set = options::store_number(told.timeout_s, 1, 1'000'000)},
-              {.name = "--tls-ca-cert-file",
-               .value = "FILE",
-               .help = "The certificate authority, if it is not at the path that the description "
-                       "gives for the machines.",
-               .set = options::store(told.ca_file)},
-          }};
+  return {
+      .title = "For apply and restart",
+      .options = {
+          {.name = "--dry-run",
+           .help = "Only show the plan.",
+           .set = options::assign(told.is_dry, true)},
+          {.name = "--yes",
+           .help = "Do not ask before a plan that removes servers.",
+           .set = options::assign(told.is_confirmed, true)},
+          {.name = "--allow-eviction",
+           .help = "Do not ask before a plan that makes servers evict keys, refuse writes or "
+                   "lose their data, or that gives up a lost shard. --yes does not include this.",
+           .set = options::assign(told.allows_eviction, true)},
+          {.name = "--timeout",
+           .value = "SECONDS",
+           .help = "Give up after this many seconds without progress. The default is 600.",
+           .set = options::store_number(told.timeout_s, 1, 1'000'000)},
+          {.name = "--tls-ca-cert-file",
+           .value = "FILE",
+           .help = "The certificate authority, if it is not at the path that the description "
+                   "gives for the machines.",
+           .set = options::store(told.ca_file)},
+      }};
 }
 
 options::Section restart_options(CommandLine& told) {

@@ -11,6 +11,7 @@
 #include "deploy/health.h"
 #include "deploy/losses.h"
 #include "deploy/steps.h"
+#include "operations/platform.h"
 #include "os/process.h"
 #include "os/waiting.h"
 #include "programs/deploy/companions.h"
@@ -68,7 +69,28 @@ bool is_no_difference(const operations::Finding& finding) {
 
 void warn(const std::vector<std::string>& warnings, const Findings& findings) {
   for (const std::string& line : warnings) say("Warning: " + line);
-  for (const operations::Finding& finding : findings) say("Warning: " + lines_of(finding));
+  for (const operations::Incident& incident : operations::incidents_of(findings))
+    say("Warning: " + lines_of(incident, "  "));
+}
+
+// The last time that can be restored before now has the last state of the lost shard.
+std::string restoring_line(const View& view, const operations::SlotRanges& slots) {
+  const Description& description = view.description;
+  const std::string& host = description.machines.front().host;
+  Options options = {{"into", url_of(description, seeds_of(description),
+                                     layout_of(view, host).password_file(description), false)},
+                     {"until", std::to_string(os::unix_us_now() / 1'000'000 - 1)},
+                     {"or-earlier"},
+                     {"keep-existing"}};
+  for (const auto& [first, last] : slots)
+    options.push_back({"slots", fmt::format("{}-{}", first, last)});
+  for (const Options& more :
+       {store_options(description.backup->store), client_tls_options(description)})
+    options.insert(options.end(), more.begin(), more.end());
+  std::string line = "banyan restore " + operations::shell_word(description.backup->store.place);
+  for (const std::vector<std::string>& option : options)
+    line += " --" + option[0] + (option.size() > 1 ? " " + operations::shell_word(option[1]) : "");
+  return fmt::format("{}     # on {}", line, host);
 }
 
 class Rollout {
@@ -218,6 +240,7 @@ class Rollout {
       View view = look();
       TRY_DO(check_evictions());
       const Step step = decide(wire_, view);
+      if (allows_eviction_) advise_restore(view);
       if (step.kind == Step::Kind::done) return {};
       if (step.kind == Step::Kind::remove && !may_remove_)
         return fail(fmt::format(
@@ -237,6 +260,16 @@ class Rollout {
         return fail(fmt::format("there was no progress for {} seconds. The last step was: {}",
                                 told_.timeout_s, step.text));
     }
+  }
+
+  void advise_restore(const View& view) {
+    const operations::SlotRanges lost = lost_slots(view);
+    if (lost.empty() || !view.description.backup ||
+        operations::common_slots(lost, given_up_) == lost)
+      return;
+    given_up_ = lost;
+    say("When this has ended, the backups can give the lost slots their keys again:\n  " +
+        restoring_line(view, lost));
   }
 
   // A change that was not saved is in effect, so no later step would notice that a restart will
@@ -352,6 +385,7 @@ class Rollout {
   bool allows_eviction_ = told_.allows_eviction;
   bool may_remove_ = false;  // the user has agreed to a plan that removes members
   Evictions evictions_;
+  operations::SlotRanges given_up_;
   std::set<std::string> outdated_;  // the run ids of the processes that are to be restarted
 };
 

@@ -11,6 +11,7 @@
 #include "deploy/members.h"
 #include "deploy/reading.h"
 #include "deploy/yaml/yaml.h"
+#include "net/socket.h"
 
 namespace banyan::deploy {
 namespace {
@@ -37,6 +38,40 @@ Result<> check_fixed_keys(const Sources& sources) {
       return fail(fmt::format(
           "'{}' cannot be changed; {} has the value that the deployment was set up with",
           line.substr(0, line.find(':')), sources.record_path()));
+  return {};
+}
+
+// A name that cannot be looked up from here has no addresses, and so matches no other.
+std::set<std::string> addresses_of(const std::string& host) {
+  std::set<std::string> found;
+  for (const net::IpAddress& each :
+       net::resolve(host, 0, AF_UNSPEC, true).value_or(std::vector<net::IpAddress>()))
+    found.insert(each.to_address().host);
+  return found;
+}
+
+// Files in which a machine has a second name would break its servers at their next start.
+Result<> check_machine_names(const Sources& sources) {
+  const std::vector<Machine>& machines = sources.description.machines;
+  std::vector<std::string> names, former;
+  for (const Machine& machine : machines) names.push_back(machine.host);
+  for (Bytes lines = sources.record; !lines.empty();)
+    if (Bytes line = take_until(lines, '\n'); take_until(line, ' ') == "machine:" &&
+                                              std::ranges::count(names, line) == 0 &&
+                                              !sources.description.is_cluster)
+      former.emplace_back(line);
+  std::map<std::string, std::string> owners;  // the described name of each address
+  for (const std::vector<std::string>* list : {&names, &former})
+    for (const std::string& name : *list)
+      for (const std::string& address : addresses_of(name)) {
+        const auto owner = owners.find(address);
+        if (owner == owners.end() && list == &names) owners[address] = name;
+        if (owner == owners.end()) continue;
+        if (list == &names)
+          return fail(fmt::format("machines: {} and {} are the same machine", owner->second, name));
+        if (!sources.record.contains(fmt::format("machine: {}\n", owner->second)))
+          return fail(renaming_refusal(name, owner->second));
+      }
   return {};
 }
 
@@ -157,6 +192,7 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
     description.group_name = names.front();
   }
   TRY_DO(check_fixed_keys(sources));
+  TRY_DO(check_machine_names(sources));
   TRY_DO(read_placement(sources));
   TRY_DO(read_users(env, told, sources));
   return sources;
@@ -173,6 +209,8 @@ Result<> write_record(Files& files, const Sources& sources) {
   std::string record;
   for (const std::string& line : fixed_keys_of(sources.description)) record += line;
   for (const User& user : sources.description.users) record += fmt::format("user: {}\n", user.name);
+  for (const Machine& machine : sources.description.machines)
+    record += fmt::format("machine: {}\n", machine.host);
   record += placement_lines_of(sources.description);
   if (!sources.description.is_cluster)
     record += fmt::format("sentinelPort: {}\n", sources.description.sentinel_port);

@@ -2,8 +2,8 @@
 //
 // Vocabulary   The folder has a file for each user. Its first line is the password that programs
 //              use, and all its lines are accepted. The folder also keeps the generated name of a
-//              group. Its *record* lists the users, the unchangeable keys and the placement of the
-//              last `apply`.
+//              group. Its *record* lists the users, the unchangeable keys, the machines and the
+//              placement of the last `apply`.
 // Invariants   A password file is never changed, and none is generated for a user of the record.
 //              Only `render` creates the folder, and not for files that it has rendered before. So
 //              neither a lost file nor a mistyped path replaces the passwords of a deployment.

@@ -24,6 +24,7 @@ Duration lifetime_of(const Kind& kind, bool is_watched, Bytes method, bool has_n
 }  // namespace
 
 std::string path_of(const Kind& kind, Bytes space) {
+  if (&kind == &kNamespace) space = "";
   return fmt::format("/{}/{}{}{}/{}", kind.version.contains('/') ? "apis" : "api", kind.version,
                      space.empty() ? "" : "/namespaces/", space, kind.plural);
 }

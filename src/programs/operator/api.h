@@ -31,6 +31,7 @@ inline constexpr Kind kJob = {"batch/v1", "Job", "jobs"};
 inline constexpr Kind kBudget = {"policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"};
 inline constexpr Kind kPodMonitor = {"monitoring.coreos.com/v1", "PodMonitor", "podmonitors", false,
                                      120s};
+inline constexpr Kind kNamespace = {"v1", "Namespace", "namespaces", false, 600s};
 inline constexpr Kind kLease = {"coordination.k8s.io/v1", "Lease", "leases"};
 inline constexpr Kind kDefinition = {"apiextensions.k8s.io/v1", "CustomResourceDefinition",
                                      "customresourcedefinitions"};

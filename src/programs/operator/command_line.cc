@@ -30,23 +30,25 @@ options::Section resource_options(CommandLine& told) {
 }
 
 options::Section running_options(CommandLine& told) {
-  return {.title = "The operator itself",
-          .options = {
-              {.name = "--lease",
-               .value = "NAMESPACE/NAME",
-               .help = "Act only while holding this Lease, so that several operators can run.",
-               .set = options::store(told.lease)},
-              {.name = "--metrics",
-               .value = "ADDRESS",
-               .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
-                       "address, which is PORT or HOST:PORT.",
-               .set = options::store_address(told.metrics)},
-              {.name = "--apply-definition",
-               .value = "FILE",
-               .help = "Only update the definition of the kind Banyan from this file, and exit. "
-                       "The Helm chart does this before an upgrade.",
-               .set = options::store(told.definition_file)},
-          }};
+  return {
+      .title = "The operator itself",
+      .options = {
+          {.name = "--lease",
+           .value = "NAMESPACE/NAME",
+           .help = "Act only while holding this Lease, so that several operators can run.",
+           .set = options::store(told.lease)},
+          {.name = "--metrics",
+           .value = "ADDRESS",
+           .help =
+               "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
+               "address, which is PORT or HOST:PORT. The host 0.0.0.0 includes the IPv6 addresses.",
+           .set = options::store_address(told.metrics)},
+          {.name = "--apply-definition",
+           .value = "FILE",
+           .help = "Only update the definition of the kind Banyan from this file, and exit. "
+                   "The Helm chart does this before an upgrade.",
+           .set = options::store(told.definition_file)},
+      }};
 }
 
 options::Section api_options(CommandLine& told) {

@@ -28,6 +28,7 @@ struct Scene {
   std::vector<Set> sets;
   deploy::View view;
   Report& report;
+  bool are_servers_settled = false;  // keep_workloads() has found them as described
 };
 
 // routing.cc: the Services, and the labels that they select.
@@ -54,6 +55,9 @@ Step await_job(const Scene& scene, const Object& job, Bytes what, Bytes remedy);
 // first_data.cc: the key `start`.
 bool awaits_restore(const Scene& scene);
 Result<NextStep> bring_first_data(Scene& scene);  // for settled members
+
+// backup_destination.cc: the place of the backups that the status is about.
+Result<NextStep> keep_backup_destination(Scene& scene);
 
 // requests.cc: the key `requests`.
 Result<NextStep> switch_over(Scene& scene);  // for settled members

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "programs/operator/held_changes.h"
 #include "programs/operator/parts.h"
 #include "programs/operator/pod_size.h"
 #include "programs/operator/secrets.h"
@@ -102,15 +103,32 @@ class Pass {
     scene.view = deploy::observe(tools_.wire, scene.description, secrets_.hashes(),
                                  find_members(scene.resource, inventory_, scene.sets));
     size_pods(scene, resource);
-    report_.observe(scene.view, tools_.env.unix_ms());
-    if (auto& findings = report_.verdict->findings; awaits_restore(scene))
-      findings.insert(findings.begin(), {operations::Level::bad, "not_restored", "",
-                                         "The backup has not been restored yet."});
+    report_.observe(scene.view, awaits_restore(scene), tools_.env.unix_ms());
     return {};
+  }
+
+  // Puts the accepted values in the place of those that would cost keys. If that does not avoid the
+  // cost, as when any restart has one, keep_workloads() refuses it.
+  Result<> hold_back_costs(Scene& scene, Resource& resource, Goal goal, int servers) {
+    const Result<Object> spec = json::read_foreign(secrets_.record().accepted);
+    if (!spec) return {};
+    const Result<Resource> accepted = read_resource(owner_, *spec, tools_.defaults);
+    NextStep refusal = accepted ? refuse_costs(scene.view, accepted->description) : NextStep();
+    Result<Resource> held =
+        refusal ? read_resource(owner_, with_costly_keys_of(*spec, resource.spec), tools_.defaults)
+                : fail("");
+    if (!held) return {};
+    add_step(std::move(refusal));
+    goal.resource = *std::move(held);
+    const Habitat habitat = resource.habitat;
+    resource = secrets_.record().in_effect(goal, servers);
+    resource.habitat = habitat;
+    return observe(scene, resource);
   }
 
   Result<NextStep> keep_pods(Scene& scene, const Goal& goal) {
     TRY(NextStep step, keep_workloads(scene));
+    if (scene.are_servers_settled) TRY_DO(secrets_.accept(scene.resource.spec));
     if (step) return step;
     TRY(const bool has_advanced, secrets_.advance(goal));
     if (!has_advanced) return NextStep();
@@ -120,21 +138,31 @@ class Pass {
   Result<> run_parts() {
     TRY_DO(inventory_.read());
     TRY_DO(secrets_.read());
+    Record& record = secrets_.record();
+    // An earlier version has not recorded the spec with which the servers went into hibernation.
+    if (record.accepted.empty() &&
+        at(condition_in(owner_.object, "Ready"), "reason").text == "Hibernated")
+      record.accepted = record.spec;
+    const Obstacles obstacles(tools_.api, tools_.env.unix_ms());
     TRY(const Goal goal, choose_goal());
+    TRY(const Habitat habitat,
+        find_habitat(tools_.api, owner_, inventory_, obstacles, record.demands));
+    record.demands = habitat.demands;
     const int servers = count_members(inventory_, owner_.name_for("server"));
     const Result<> has_credentials = secrets_.begin(goal, servers);
     if (!has_credentials) add_error(has_credentials.error());
-    Resource resource = secrets_.record().in_effect(goal, servers);
-    Scene scene{
-        tools_, resource, resource.description, inventory_, {tools_.api, tools_.env.unix_ms()}, {},
-        {},     report_};
+    Resource resource = record.in_effect(goal, servers);
+    resource.habitat = habitat;
+    Scene scene{tools_, resource, resource.description, inventory_, obstacles, {}, {}, report_};
     TRY_DO(observe(scene, resource));
     if (const Result<> retained = retain_claims(scene); !retained) add_error(retained.error());
     if (is_paused_) return fail("The resource is paused.");
+    TRY_DO(hold_back_costs(scene, resource, goal, servers));
     const Result<NextStep> routing = keep_routing(scene), volumes = keep_volumes(scene);
     // No pod may hear of a password that is not in the internal Secret.
     if (has_credentials) add_outcome(keep_pods(scene, goal));
-    for (const Result<NextStep>& outcome : {routing, volumes, keep_pod_monitor(scene)})
+    for (const Result<NextStep>& outcome :
+         {routing, volumes, keep_pod_monitor(scene), keep_backup_destination(scene)})
       add_outcome(outcome);
     if (!scene.description.is_hibernating) add_outcome(request_backup(scene));
     if (steps_.empty()) add_step(try_service(scene));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "deploy/settings.h"
+#include "operations/answers.h"
 #include "users/secrets.h"
 
 namespace banyan::kubernetes {
@@ -13,8 +14,6 @@ namespace {
 using json::array;
 using json::Fragment;
 using json::object;
-
-constexpr int kUser = 999;  // as in the image
 
 struct Mount {
   std::string name, path;
@@ -61,8 +60,13 @@ void add_arguments(Pod& pod, const deploy::Options& options) {
   }
 }
 
+std::string any_host(const Resource& resource) {
+  return resource.habitat.is_ipv6 ? "::" : "0.0.0.0";
+}
+
 void add_metrics(Pod& pod, const Resource& resource) {
-  add_arguments(pod, {{"metrics", fmt::format("0.0.0.0:{}", resource.description.metrics_port)}});
+  const std::string port = std::to_string(resource.description.metrics_port);
+  add_arguments(pod, {{"metrics", operations::address_text(any_host(resource), port)}});
 }
 
 // Returns the store with the paths at which the pod finds it.
@@ -91,18 +95,40 @@ Fragment probe_of(const Resource& resource, Bytes page, int period_s, int failur
 }
 
 // Whoever gives resources to the servers may have a quota, under which every pod needs requests.
+// The memory of a server is never made up, because its limit decides how much it holds.
 Fragment resources_of(const Resource& resource, Bytes role) {
   if (const Object& given = resource.given_resources(role); !given.is_null())
     return fragment_of(given);
-  const std::int64_t megabytes = resource.description.container_bytes >> 20;
-  if (role == "servers" && megabytes != 0) {
-    const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes)}}));
-    return Fragment(object({{"requests", amount}, {"limits", amount}}));
-  }
-  if (resource.given_resources("servers").is_null()) return Fragment(object({}));
+  const std::string& demands = resource.habitat.demands;
   const bool is_small = role == "sentinels";
-  return Fragment(object({{"requests", object({{"cpu", is_small ? "10m" : "50m"},
-                                               {"memory", is_small ? "32Mi" : "64Mi"}})}}));
+  Texts requests, limits;
+  if (demands.contains("limits.cpu")) limits["cpu"] = is_small ? "200m" : "1";
+  if (role == "servers") {
+    if (const std::int64_t megabytes = resource.description.container_bytes >> 20; megabytes != 0)
+      requests["memory"] = limits["memory"] = fmt::format("{}Mi", megabytes);
+    if (demands.contains("requests.cpu")) requests["cpu"] = "100m";
+  } else if (!demands.empty() || !resource.given_resources("servers").is_null()) {
+    requests = {{"cpu", is_small ? "10m" : "50m"}, {"memory", is_small ? "32Mi" : "64Mi"}};
+    if (demands.contains("limits.memory")) limits["memory"] = is_small ? "128Mi" : "512Mi";
+  }
+  return Fragment([&](json::Writer& out) {
+    out.begin_object();
+    if (!requests.empty()) out.member("requests", fragment_of(requests));
+    if (!limits.empty()) out.member("limits", fragment_of(limits));
+    out.end_object();
+  });
+}
+
+Fragment security_of(const Resource& resource) {
+  return Fragment([&](json::Writer& out) {
+    out.begin_object();
+    out.member("runAsNonRoot", true);
+    if (!resource.habitat.assigns_ids)
+      out.members({{"runAsUser", kImageUser}, {"runAsGroup", kImageUser}, {"fsGroup", kImageUser}});
+    out.members({{"fsGroupChangePolicy", "OnRootMismatch"},
+                 {"seccompProfile", object({{"type", "RuntimeDefault"}})}});
+    out.end_object();
+  });
 }
 
 void write_container(json::Writer& out, const Resource& resource, const Pod& pod) {
@@ -161,18 +187,11 @@ std::map<std::string, Fragment> spec_of(const Resource& resource, const Pod& pod
   std::vector<Fragment> volumes;
   for (const Mount& mount : pod.mounts)
     if (mount.source != Fragment()) volumes.push_back(mount.source);
-  std::map<std::string, Fragment> fields = {
-      {"automountServiceAccountToken", Fragment(false)},
-      {"enableServiceLinks", Fragment(false)},
-      {"terminationGracePeriodSeconds", Fragment(300)},
-      {"affinity", spreading_of(pod)},
-      {"securityContext",
-       Fragment(object({{"runAsNonRoot", true},
-                        {"runAsUser", kUser},
-                        {"runAsGroup", kUser},
-                        {"fsGroup", kUser},
-                        {"fsGroupChangePolicy", "OnRootMismatch"},
-                        {"seccompProfile", object({{"type", "RuntimeDefault"}})}}))}};
+  std::map<std::string, Fragment> fields = {{"automountServiceAccountToken", Fragment(false)},
+                                            {"enableServiceLinks", Fragment(false)},
+                                            {"terminationGracePeriodSeconds", Fragment(300)},
+                                            {"affinity", spreading_of(pod)},
+                                            {"securityContext", security_of(resource)}};
   for (const Object* given : given_for(resource, pod))
     for (std::size_t i = 0; i + 1 < given->items.size(); i += 2)
       if (const std::string& key = given->items[i].text; key != "labels" && key != "annotations")
@@ -244,7 +263,8 @@ PodTemplate member_pod(const Resource& resource, const Set& set) {
 PodTemplate proxy_pod(const Resource& resource) {
   Pod pod = pod_of(resource, "proxies", resource.selector("proxy"));
   pod.command = {"banyan-proxy"};
-  add_arguments(pod, deploy::proxy_options(resource.description, "0.0.0.0", resource.url(true)));
+  add_arguments(
+      pod, deploy::proxy_options(resource.description, any_host(resource), resource.url(true)));
   add_metrics(pod, resource);
   // Another proxy could not reach the servers either, so their state does not count.
   pod.readiness_page = "/alive";

@@ -17,6 +17,8 @@ constexpr Bytes kSentinelWords[] = {"", "none", "joining", "present"};
 
 Record Record::read(Texts texts) {
   Record record{.spec = texts["spec"],
+                .accepted = texts["accepted"],
+                .demands = texts["demands"],
                 .passwords = split_passwords(texts["passwords"]),
                 .authority = texts["authority"],
                 .authorities = texts["authorities"],
@@ -29,6 +31,8 @@ Record Record::read(Texts texts) {
 
 Texts Record::texts() const {
   return {{"spec", spec},
+          {"accepted", accepted},
+          {"demands", demands},
           {"passwords", fmt::format("{}", fmt::join(passwords, "\n"))},
           {"authority", authority},
           {"authorities", authorities},

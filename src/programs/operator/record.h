@@ -24,6 +24,8 @@ struct Record {
   enum class Sentinels : std::uint8_t { unknown, none, joining, present };
 
   std::string spec = {};                         // the last valid one
+  std::string accepted = {};                     // see held_changes.h
+  std::string demands = {};                      // see habitat.h
   std::vector<std::string> passwords = {};       // internal ones, the newest last
   std::string authority = {}, authorities = {};  // PEM: that of the spec, and all that are in use
   std::string tls_secret = {};  // pods get a new one only after all of them trust its authority

@@ -1,5 +1,6 @@
 // The requests for a switchover and for a backup. The status names those that were carried out.
 #include "deploy/cluster_view.h"
+#include "deploy/settings.h"
 #include "programs/operator/parts.h"
 
 namespace banyan::kubernetes {
@@ -41,19 +42,30 @@ Result<Step> promote(const Scene& scene, const deploy::Seen& target) {
       {{sentinel.reach, {{"SENTINEL", "FAILOVER", scene.description.group_name, "COORDINATED"}}}});
 }
 
+// A preference that stayed would make the Sentinels promote that server even if it lacks writes.
+Result<NextStep> end_preferences(const Scene& scene, Bytes pending) {
+  for (const deploy::Seen& server : scene.view.members)
+    if (scene.description.has_sentinels && !server.is_sentinel && server.name != pending &&
+        deploy::value_in(server.settings, "replica-priority") == kPreferred) {
+      TRY_DO(scene.tools.wire.order({priority_for(server, kUsual)}));
+      return NextStep(make_step(Step::Kind::send, "Ending the preference for {}.", server.name));
+    }
+  return NextStep();
+}
+
 }  // namespace
 
 Result<NextStep> switch_over(Scene& scene) {
   const std::string& name = scene.description.requests.switchover;
   if (name.empty()) scene.report.switchover.clear();
-  if (name == scene.report.switchover) return NextStep();
+  const bool is_done = name == scene.report.switchover;
+  TRY(NextStep ending, end_preferences(scene, is_done ? Bytes() : Bytes(name)));
+  if (ending || is_done) return ending;
   const deploy::Seen* const target = deploy::first_where(
       scene.view, [&](const deploy::Seen& its) { return its.name == name && !its.is_sentinel; });
   if (target == nullptr)
     return fail(fmt::format("requests.switchover: there is no server {}.", name));
   if (target->leads()) {
-    if (scene.description.has_sentinels)
-      TRY_DO(scene.tools.wire.order({priority_for(*target, kUsual)}));
     scene.report.switchover = name;
     return NextStep(make_step(Step::Kind::send, "{} is a primary, as requested.", name));
   }

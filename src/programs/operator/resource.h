@@ -7,7 +7,7 @@
 #pragma once
 
 #include "deploy/configuration.h"
-#include "programs/operator/owner.h"
+#include "programs/operator/habitat.h"
 
 namespace banyan::kubernetes {
 
@@ -39,6 +39,7 @@ struct Resource : Owner {
   std::string cluster_domain;
   // The programs read this only at their start, so the operator restarts them when it changes.
   std::string start_only = {};
+  Habitat habitat = {};
 
   std::string name_of(const Set& set) const;
   std::string host_of_service(Bytes suffix) const;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "programs/operator/held_changes.h"
 #include "programs/operator/pod_size.h"
 #include "programs/operator/pods.h"
 #include "programs/operator/record.h"
@@ -106,6 +107,61 @@ TEST(Pods, take_the_keys_of_their_role_before_those_of_all) {
   EXPECT_EQ(at(sentinel, "spec.priorityClassName").text, "all");
   EXPECT_EQ(cpu_of(proxy), 1);
   EXPECT_EQ(cpu_of(sentinel), 0.01);
+}
+
+// These are the digests of the pods that version 0.3.0 makes. Another one would restart them.
+TEST(Pods, stay_as_they_are_through_an_upgrade_of_the_operator) {
+  for (const auto& [spec, digests] :
+       {std::pair(R"({"proxies":1})", "af1da27e50dc7840b5f155b6cfd3f04601c03e4fbe7530f2"),
+        {R"({"proxies":1,"memory":"1Gi"})", "ea80db588e1a8cfdb5f155b6cfd3f04601c03e4fbe7530f2"},
+        {R"({"proxies":1,"resources":{"limits":{"memory":"1Gi"}}})",
+         "388c984390019a0ae7d94550a432e75f921e7d5e03195382"}}) {
+    const Resource resource = resource_with(spec);
+    EXPECT_EQ(member_pod(resource, {}).digest +
+                  member_pod(resource, {.is_of_sentinels = true}).digest +
+                  proxy_pod(resource).digest,
+              digests);
+  }
+}
+
+TEST(Pods, meet_the_demands_of_their_cluster) {
+  Resource resource = resource_with(R"({"proxies":1,"memory":"1Gi"})");
+  resource.habitat = {
+      .is_ipv6 = true, .assigns_ids = true, .demands = "limits.memory requests.memory "};
+  const std::string text(proxy_pod(resource).json.text());
+  EXPECT_TRUE(text.contains("[::]:6379") && text.contains("[::]:9121") &&
+              !text.contains("0.0.0.0"));
+  EXPECT_FALSE(text.contains("runAsUser") || text.contains("\"fsGroup\""));
+  const Object proxy = object_of(text);
+  const Object& resources = at(at(proxy, "spec.containers").items.at(0), "resources");
+  EXPECT_EQ(at(resources, "limits.memory").text, "512Mi");
+  EXPECT_TRUE(at(resources, "limits.cpu").is_null());
+}
+
+TEST(HeldChanges, are_only_those_that_can_cost_keys) {
+  const Object accepted =
+      object_of(R"({"memory":"1Gi","settings":{"maxmemory-policy":"noeviction"}})");
+  const Object held =
+      with_costly_keys_of(accepted, object_of(R"({"memory":"16Mi","copies":5,"resources":{},
+    "settings":{"maxmemory-policy":"allkeys-lru","appendonly":"no","timeout":5},
+    "roles":{"servers":{"resources":{},"pods":{}}}})"));
+  EXPECT_EQ(fragment_of(held).text(),
+            R"({"copies":5,"settings":{"timeout":5,"maxmemory-policy":"noeviction"},)"
+            R"("roles":{"servers":{"pods":{}}},"memory":"1Gi"})");
+}
+
+TEST(HeldChanges, wait_for_a_server_that_can_tell_its_size) {
+  const deploy::Description accepted = resource_with(R"({"memory":"1Gi"})").description;
+  const auto is_held = [&](Bytes spec, bool is_loading) {
+    deploy::View view = {resource_with(spec).description, {}, {deploy::Seen()}};
+    view.members[0].facts.is_loading = is_loading;
+    return refuse_costs(view, accepted).has_value();
+  };
+  EXPECT_TRUE(is_held(R"({"memory":"512Mi"})", true));
+  EXPECT_TRUE(is_held(R"({"memory":"1Gi","resources":{"limits":{"memory":"1Gi"}}})", true));
+  EXPECT_FALSE(is_held(R"({"memory":"512Mi"})", false));
+  EXPECT_FALSE(is_held(R"({"memory":"2Gi"})", true));
+  EXPECT_FALSE(is_held(R"({"memory":"512Mi","allowEviction":true})", true));
 }
 
 // Each pass reads the record from its Secret.

@@ -174,6 +174,12 @@ Result<> Secrets::begin(const Goal& goal, int servers) {
   return {};
 }
 
+Result<> Secrets::accept(const Object& spec) {
+  record_.accepted = fragment_of(spec).text();
+  TRY_DO(keep_own(record_secret_, owner_.name_for("operator"), record_.texts()));
+  return {};
+}
+
 Result<bool> Secrets::advance(const Goal& goal) {
   record_.advance(goal);
   return keep_own(record_secret_, owner_.name_for("operator"), record_.texts());

@@ -25,7 +25,7 @@ class Secrets {
 
   // Reads the two Secrets that belong to the operator.
   Result<> read();
-  const Record& record() const { return record_; }
+  Record& record() { return record_; }  // begin() and advance() write it
 
   // Reads the Secrets of the resource, and generates the passwords that are missing. If a Secret
   // is unusable and `may_fall_back` is set, the pods keep what they have.
@@ -34,6 +34,7 @@ class Secrets {
   Result<> begin(const Goal& goal, int servers);
   const deploy::HashesByUser& hashes() const { return hashes_; }
 
+  Result<> accept(const Object& spec);  // see held_changes.h
   // Returns whether the record has changed.
   Result<bool> advance(const Goal& goal);
 

@@ -40,21 +40,35 @@ Condition condition_of(const Report& report, Bytes type, std::initializer_list<B
         (each.level == operations::Level::bad || each.code == "primary_unseen") &&
         (type != "BackedUp" || each.code != "writes_refused"))
       fault = &each;
-  return {type, status_of(fault), "Observed", fault == nullptr ? "" : fault->sentences()};
+  if (fault == nullptr) return {type, "True", "Observed", ""};
+  const bool is_outage = type == "Available" && fault->level == operations::Level::bad;
+  return {type, status_of(fault), "Observed",
+          is_outage ? report.verdict->headline : fault->sentences()};
 }
 
 Condition health_condition_of(const Report& report) {
-  constexpr std::size_t kShown = 20;  // Kubernetes limits the length of a message
+  constexpr std::size_t kShown = 20,
+                        kMessageBytesMax = 30'000;  // Kubernetes limits the length of a message
   if (!report.verdict) return {"Healthy", "Unknown", "NotObserved", ""};
   std::vector<std::string> texts;
-  for (const operations::Finding& each : report.verdict->findings)
-    if (each.level != operations::Level::fine && texts.size() < kShown)
-      texts.push_back(operations::lines_of(each));
+  std::size_t findings = 0;
+  for (operations::Incident incident : report.verdict->incidents) {
+    if (findings == kShown) break;
+    const std::size_t shown = std::min(incident.findings.size(), kShown - findings);
+    incident.findings.erase(incident.findings.begin() + static_cast<std::ptrdiff_t>(shown),
+                            incident.findings.end());
+    findings += shown;
+    texts.push_back(operations::lines_of(incident));
+  }
+  std::string message = fmt::format("{}", fmt::join(texts, "\n"));
+  message.resize(std::min(message.size(), kMessageBytesMax));
   return {"Healthy", status_of(texts.empty() ? nullptr : &report.verdict->findings.front()),
-          "Observed", fmt::format("{}", fmt::join(texts, "\n"))};
+          "Observed", std::move(message)};
 }
 
 Condition backup_condition_of(const Report& report) {
+  if (report.has_new_destination)
+    return {"BackedUp", "False", "Observed", "The new destination has no verified backup yet."};
   Condition condition = condition_of(report, "BackedUp", {"backups_missing", "backups_behind"});
   if (condition.status != "True" || report.last_backup) return condition;
   return {"BackedUp", "False", "Observed", "The first backup has not been verified yet."};
@@ -64,6 +78,7 @@ Condition backup_condition_of(const Report& report) {
 // cannot be asked.
 std::optional<std::string> time_of_last_backup(const Object& resource, const Report& report) {
   constexpr UnixMs kWaver = 10'000;
+  if (report.has_new_destination) return std::nullopt;
   const std::string& before = at(resource, "status.lastBackup").text;
   if (report.last_backup && before < timestamp_of(*report.last_backup - kWaver))
     return timestamp_of(*report.last_backup);
@@ -123,16 +138,31 @@ Result<> add_events(const Api& api, const Object& resource, const Report& report
 
 }  // namespace
 
+std::string destination_of(const deploy::Description& description) {
+  if (!description.backup) return "";
+  const deploy::Store& store = description.backup->store;
+  if (!store.claim.empty()) return fmt::format("{} on the claim {}", store.place, store.claim);
+  return store.endpoint.empty() ? store.place
+                                : fmt::format("{} at {}", store.place, store.endpoint);
+}
+
 Report::Report(const Object& resource)
     : has_started(at(resource, "status.started").integer != 0),
       is_following(at(resource, "status.following").integer != 0),
       has_pod_monitor(at(resource, "status.podMonitor").integer != 0),
+      backup_destination(at(resource, "status.backupDestination").text),
       switchover(at(resource, "status.requests.switchover").text),
       backup(at(resource, "status.requests.backup").text) {}
 
-void Report::observe(const deploy::View& view, UnixMs now) {
+void Report::observe(const deploy::View& view, bool awaits_restore, UnixMs now) {
   has_backups = view.description.backup.has_value();
-  verdict = operations::judge(deploy::survey_of(view), {.has_backups = has_backups});
+  has_new_destination =
+      !backup_destination.empty() && backup_destination != destination_of(view.description);
+  operations::Companions companions = {.has_backups = has_backups};
+  if (awaits_restore)
+    companions.findings = {
+        {operations::Level::bad, "not_restored", "", "The backup has not been restored yet."}};
+  verdict = operations::judge(deploy::survey_of(view), companions);
   std::vector<Bytes> names;
   std::set<Bytes> versions;
   std::map<int, int> up;  // by shard
@@ -178,6 +208,7 @@ Result<bool> publish(const Api& api, const Owner& owner, const Report& report, U
        {"copies", report.copies},
        {"selector", fmt::format("{}={},{}=server", kResourceLabel, owner.name(), kPartLabel)},
        {"lastBackup", time_of_last_backup(resource, report)},
+       {"backupDestination", report.backup_destination},
        {"started", report.has_started},
        {"following", report.is_following},
        {"podMonitor", report.has_pod_monitor},

@@ -11,25 +11,29 @@
 
 namespace banyan::kubernetes {
 
+// The place of the backups, as the status names it.
+std::string destination_of(const deploy::Description& description);
+
 // What one pass has found.
 struct Report {
   // Begins with what earlier passes have done.
   explicit Report(const Object& resource);
   // Takes what the members say.
-  void observe(const deploy::View& view, UnixMs now);
+  void observe(const deploy::View& view, bool awaits_restore, UnixMs now);
 
   deploy::Step::Kind kind = deploy::Step::Kind::wait;
   std::string text;
   bool is_hibernated = false;
 
   std::optional<operations::Verdict> verdict;  // none: the members were not asked
-  bool has_backups = false;
+  bool has_backups = false, has_new_destination = false;
   std::string primaries, version;
   int copies = 0;                     // servers that are up, in the shard that has the fewest
   std::optional<UnixMs> last_backup;  // when the last verified one was begun
 
   bool has_started;  // its first data have come, or have begun to come from another Redis
   bool is_following, has_pod_monitor;
+  std::string backup_destination;  // the one that the servers' reports are about
   std::string switchover, backup;  // the requests that were carried out
 };
 

@@ -14,7 +14,11 @@ namespace {
 std::vector<Wanted> wanted_programs(const Scene& scene) {
   const Resource& resource = scene.resource;
   std::vector<Wanted> all;
-  if (awaits_restore(scene)) return all;
+  // The Service of the pods tells at which addresses the programs must listen.
+  if (awaits_restore(scene) ||
+      (scene.inventory.find(kService, resource.name_for("pods")) == nullptr &&
+       scene.inventory.all(kDeployment).empty()))
+    return all;
   if (scene.description.proxies > 0)
     all.push_back(deployment(resource, "proxy", scene.description.proxies, proxy_pod(resource)));
   if (scene.description.backup)
@@ -24,12 +28,12 @@ std::vector<Wanted> wanted_programs(const Scene& scene) {
   return all;
 }
 
-// Whether writing the Deployment would replace pods that run.
+// Whether writing the Deployment would replace pods that exist.
 bool replaces_pods(const Scene& scene, const Wanted& wanted) {
   constexpr Bytes kPath = "spec.template.metadata.annotations";
   const Object* const present = scene.inventory.find(kDeployment, wanted.name);
   return present != nullptr && !scene.description.is_hibernating &&
-         at(*present, "spec.replicas").integer > 0 &&
+         at(*present, "status.replicas").integer > 0 &&
          at(*present, kPath, kDigestAnnotation) !=
              at(object_of(wanted.json), kPath, kDigestAnnotation);
 }
@@ -120,7 +124,11 @@ NextStep obstacle_of_members(const Scene& scene) {
                                      : set != nullptr ? scene.obstacles.of_controller(*set)
                                                       : "";
         !obstacle.empty())
-      return make_step(Step::Kind::blocked, "{} cannot run: {}", member.name, obstacle);
+      return make_step(Step::Kind::blocked, "{} cannot run: {}{}", member.name, obstacle,
+                       !member.is_sentinel && scene.description.container_bytes == 0 &&
+                               scene.resource.habitat.demands.contains("memory")
+                           ? " Give the resource its 'memory'."
+                           : "");
   }
   return std::nullopt;
 }
@@ -205,8 +213,11 @@ Step await_job(const Scene& scene, const Object& job, Bytes what, Bytes remedy) 
 Result<NextStep> keep_workloads(Scene& scene) {
   if (NextStep step = refuse_other_mode(scene)) return step;
   // A pod that ends would return with the new template, whatever the core decides.
-  if (NextStep step = deploy::refuse_losses(scene.view, deploy::losses_of_settings(scene.view)))
+  if (NextStep step = deploy::refuse_losses(scene.view, deploy::losses_of_settings(scene.view))) {
+    if (const NextStep harmless = deploy::change_without_losses(scene.view))
+      TRY_DO(take(scene, *harmless));
     return step;
+  }
   if (scene.description.is_hibernating)
     for (const deploy::Seen* member : deploy::members_where(scene.view, &deploy::Seen::is_up))
       TRY_DO(check_may_stop(scene, *member, false));
@@ -223,6 +234,7 @@ Result<NextStep> keep_workloads(Scene& scene) {
   if (step.kind == Step::Kind::wait) return NextStep(obstacle_of_members(scene).value_or(step));
   TRY_DO(take(scene, step));
   if (step.kind != Step::Kind::done) return NextStep(step);
+  scene.are_servers_settled = true;
   for (const auto part :
        {remove_empty_sets, bring_first_data, update_programs, remove_sentinels, switch_over}) {
     TRY(NextStep last, part(scene));

@@ -12,6 +12,8 @@
 #include "options/passwords.h"
 #include "options/render.h"
 #include "programs/banyan/doctor/advice.h"
+#include "programs/banyan/doctor/proxies.h"
+#include "programs/banyan/doctor/services.h"
 #include "programs/banyan/doctor/surroundings.h"
 #include "programs/banyan/doctor/target.h"
 
@@ -21,18 +23,25 @@ namespace {
 
 constexpr const char* kFilesOfPackage = "/etc/banyan/*.conf";
 constexpr std::size_t kFilesMax = 1000;
-// Their files hold options, not server settings.
-constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};
 
 using operations::Finding;
 using operations::Level;
 
 class Examination {
  public:
-  Examination(Env& env, Loop& loop, options::Words words)
-      : env_(env), loop_(loop), words_(words), machine_(inspect_machine(env.files())) {}
+  Examination(Env& env, SetClientTls set_client_tls, Loop& loop, options::Words words)
+      : env_(env),
+        set_client_tls_(std::move(set_client_tls)),
+        loop_(loop),
+        words_(words),
+        machine_(inspect_machine(env.files())) {}
 
   void examine(const Target& target);
+  // The services are named before the servers are examined, because they may explain findings.
+  void expect(const Service& service) {
+    if (!service.is_running && service.kind == "backup") known_.push_back(service.failure());
+  }
+  void examine(const Service& service);
   void examine_machine() {
     report([&](Advices& to) { advise_on_machine(machine_, {}, to); });
   }
@@ -54,16 +63,21 @@ class Examination {
     if (reported_.insert(problem).second) print(lines);
   }
   void report_unreachable(const Target& target, const Error& why);
+  void report_refusal(const Target& target, const Error& why);
   void examine_server(const Target& target, RemoteServer& server, Node node);
-  void examine_deployment(const Target& target, const Fields& info);
+  void examine_proxy(RemoteServer& proxy, const std::string& own_url);
+  void examine_deployment(const operations::Survey& survey, operations::Companions companions = {});
+  void report_findings(const std::vector<Finding>& findings);
 
   Env& env_;
+  SetClientTls set_client_tls_;
   Loop& loop_;
   const options::Words words_;  // of the command line
   const Machine machine_;
   std::set<std::string>
       reported_;  // problems already printed; several servers may have the same one
   std::set<std::string> surveyed_;  // the run ids of the servers in the deployments examined so far
+  std::vector<Finding> known_;      // that any deployment on this machine may suffer from
   Level level_ = Level::fine;
 };
 
@@ -81,6 +95,7 @@ bool is_sentinel(const Fields& info) {
 
 std::string summary(const Fields& info) {
   const std::string program = product_of(info);
+  if (is_proxy(info)) return program + ", proxy";
   if (is_sentinel(info)) return program + ", Sentinel";
   if (field(info, "role") == "slave")
     return fmt::format("{}, replica of {}:{}", program, field(info, "master_host"),
@@ -105,6 +120,17 @@ void Examination::report_unreachable(const Target& target, const Error& why) {
   });
 }
 
+// The server runs, so the judge has the remedy. Should it answer by now, its error still counts.
+void Examination::report_refusal(const Target& target, const Error& why) {
+  const operations::Survey survey = survey_around(loop_, target.access, {});
+  std::vector<Finding> findings = operations::judge(survey).findings;
+  std::erase_if(findings, [](const Finding& its) { return its.code == "no_servers"; });
+  if (std::ranges::none_of(survey.nodes(),
+                           [](const auto& its) { return its.second.turns_clients_away(); }))
+    findings.push_back({Level::warn, "node_refuses", "", std::string(why.text())});
+  report_findings(findings);
+}
+
 void Examination::examine(const Target& target) {
   const bool waits_for_use =  // a Sentinel that has no primary configured yet
       !target.loaded.config_file.empty() && target.loaded.sentinel &&
@@ -115,7 +141,11 @@ void Examination::examine(const Target& target) {
       prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
   if (!info && waits_for_use) return;
   print(fmt::format("{}{}\n", server.name(), info ? ": " + summary(*info) : ""));
+  if (!info && info.error().code() == Errc::custom &&
+      !operations::concerns_login(info.error().text()))
+    return report_refusal(target, info.error());
   if (!info) return report_unreachable(target, info.error());
+  if (is_proxy(*info)) return examine_proxy(server, "");
   Node node{.address = target.access.address,
             .file = target.loaded.config_file,
             .service = target.service,
@@ -124,7 +154,9 @@ void Examination::examine(const Target& target) {
             .info = *info};
   report([&](Advices& to) { advise_on_address_conflict(node, to); });
   if (!is_sentinel(*info)) examine_server(target, server, std::move(node));
-  if (!surveyed_.contains(field(*info, "run_id"))) examine_deployment(target, *info);
+  // A Sentinel may watch other groups as well, so each one that the user names is surveyed anew.
+  if (!surveyed_.contains(field(*info, "run_id")))
+    examine_deployment(survey_around(loop_, target.access, *info));
 }
 
 void Examination::examine_server(const Target& target, RemoteServer& server, Node node) {
@@ -142,13 +174,52 @@ void Examination::examine_server(const Target& target, RemoteServer& server, Nod
   });
 }
 
-// A Sentinel may watch other groups as well, so each one that the user names is surveyed anew.
-void Examination::examine_deployment(const Target& target, const Fields& info) {
-  const operations::Survey survey = survey_around(loop_, target.access, info);
+// An incident is left out if all its findings were printed before.
+void Examination::report_findings(const std::vector<Finding>& findings) {
+  for (const operations::Incident& incident : operations::incidents_of(findings)) {
+    level_ = std::max(level_, incident.level);
+    bool is_new = false;
+    for (const Finding& finding : incident.findings)
+      is_new |= reported_.insert(finding.text).second;
+    if (is_new) print("  " + operations::lines_of(incident, "  ") + "\n");
+  }
+  for (const Finding& finding : findings)
+    if (finding.level == Level::fine)
+      report(finding.level, finding.text, "  " + operations::lines_of(finding) + "\n");
+}
+
+void Examination::examine_deployment(const operations::Survey& survey,
+                                     operations::Companions companions) {
   for (const auto& [address, node] : survey.nodes())
     if (node.is_up() && !node.is_sentinel) surveyed_.insert(node.facts.run_id);
-  for (const Finding& finding : operations::judge(survey).findings)
-    report(finding.level, finding.text, "  " + operations::lines_of(finding) + "\n");
+  companions.findings.insert(companions.findings.end(), known_.begin(), known_.end());
+  const operations::Verdict verdict = operations::judge(survey, companions);
+  if (verdict.level == Level::bad && verdict.headline != verdict.incidents.front().cause().text)
+    report(Level::bad, "Outage: " + verdict.headline,
+           fmt::format("Outage: {}\n", verdict.headline));
+  report_findings(verdict.findings);
+}
+
+// `own_url` is the one in the proxy's file, which may have the logins that its servers need.
+void Examination::examine_proxy(RemoteServer& proxy, const std::string& own_url) {
+  const ProxyReport found = ask_proxy(loop_, env_.files(), proxy, own_url);
+  for (const client::Deployment& deployment : found.deployments) {
+    const operations::Survey survey = survey_of(loop_, deployment);
+    examine_deployment(survey, {.findings = found.failures_in(survey)});
+  }
+  report_findings(found.findings);
+}
+
+void Examination::examine(const Service& service) {
+  print(fmt::format("{}: {}\n", service.unit, service.is_running ? "running" : "not running"));
+  if (!service.is_running) return report_findings({service.failure()});
+  if (!service.tls.ca_certificate_file.empty()) (void)set_client_tls_(service.tls);
+  for (const auto& [address, url] : service.listeners) {
+    RemoteServer proxy(loop_, access_to_proxy(env_.files(), address, url));
+    examine_proxy(proxy, url);
+  }
+  if (const Result<client::Deployment> source = deployment_at(env_.files(), service.source))
+    examine_deployment(survey_of(loop_, *source), {.has_backups = service.kind == "backup"});
 }
 
 // Joins the two words HOST PORT into HOST:PORT.
@@ -174,16 +245,19 @@ options::Program declare_doctor(Arguments& into) {
       .summary = "find problems of this machine and its servers, and show how to fix them",
       .forms = {"banyan doctor [SERVER...]"},
       .description =
-          "This command examines this machine, running servers and Sentinels, and the groups or "
-          "clusters to which they belong. It reports each problem together with the line that "
-          "corrects it.\n"
+          "This command examines this machine, its services, running servers, Sentinels and "
+          "proxies, and the groups or "
+          "clusters to which they belong. It reports the cause of each incident, its consequences, "
+          "and the lines that "
+          "correct it.\n"
           "The exit status is 0 if nothing that could be examined is wrong, 1 if something is "
           "wrong, and 2 if the arguments are invalid.",
       .table = {{.title = "Arguments",
                  .options = {
                      {.more = "SERVER",
-                      .help = "A server or Sentinel, written as HOST:PORT, HOST PORT or FILE.conf. "
-                              "The default is all servers that have a file in /etc/banyan. The "
+                      .help = "A server, Sentinel or proxy, written as HOST:PORT or HOST PORT, or "
+                              "the FILE.conf of any service. "
+                              "The default is all services that have a file in /etc/banyan. The "
                               "environment variable REDISCLI_AUTH supplies the password of servers "
                               "that are named by their address.",
                       .set = options::append(into.servers),
@@ -196,7 +270,7 @@ options::Program declare_doctor(Arguments& into) {
 
 options::Program describe_program() { return options::describe(declare_doctor); }
 
-int run_doctor(Env& env, std::span<const std::string> words) {
+int run_doctor(Env& env, SetClientTls set_client_tls, std::span<const std::string> words) {
   Arguments arguments;
   const options::Program program = declare_doctor(arguments);
   if (const Result<> read = options::parse(program.table, words); !read) {
@@ -210,15 +284,16 @@ int run_doctor(Env& env, std::span<const std::string> words) {
   }
   std::vector<std::string>& wanted = arguments.servers;
   join_addresses(wanted);
-  if (wanted.empty()) {
-    wanted = config::expand_pattern(env.files(), kFilesOfPackage, kFilesMax);
-    std::erase_if(wanted, [](const std::string& path) {  // proxy.conf, proxy@6391.conf
-      const std::string name = path.substr(path.rfind('/') + 1);
-      return std::ranges::any_of(kNoServers, [&](Bytes each) { return name.starts_with(each); });
-    });
-  }
-  if (wanted.empty()) wanted = {"127.0.0.1:6379"};
-  Examination examination(env, env.start_worker("connections"), words);
+  const bool are_named = !wanted.empty();
+  if (!are_named) wanted = config::expand_pattern(env.files(), kFilesOfPackage, kFilesMax);
+  std::vector<Service> services;
+  for (const std::string& word : wanted)
+    if (is_file_of_service(word) && (are_named || is_in_use(env.files(), word)))
+      services.push_back(inspect_service(env.files(), word));
+  std::erase_if(wanted, is_file_of_service);
+  if (wanted.empty() && services.empty()) wanted = {"127.0.0.1:6379"};
+  Examination examination(env, std::move(set_client_tls), env.start_worker("connections"), words);
+  for (const Service& service : services) examination.expect(service);
   bool is_misused = false;  // the remaining servers are still examined
   for (const std::string& word : wanted) {
     const Result<Target> target = target_of(env.files(), word);
@@ -229,6 +304,7 @@ int run_doctor(Env& env, std::span<const std::string> words) {
     }
     examination.examine(*target);
   }
+  for (const Service& service : services) examination.examine(service);
   examination.examine_machine();
   if (is_misused) return kMisused;
   if (examination.level() >= Level::warn) return kFound;

@@ -19,7 +19,8 @@ RemoteServer::~RemoteServer() {
 }
 
 // AUTH is not left to the line's login, because a server without a password returns an error for it
-// but still runs commands. Only WRONGPASS counts as a failure.
+// but still runs commands. Only WRONGPASS counts as a failure, and the TRYAGAIN of a proxy that has
+// no server to ask.
 Result<resp::Value> RemoteServer::ask(const std::vector<std::string>& words, Duration within) {
   const auto send = [&](client::OnReplies done) {
     client::Questions questions;
@@ -33,7 +34,8 @@ Result<resp::Value> RemoteServer::ask(const std::vector<std::string>& words, Dur
   if (!replies && replies.error().code() == Errc::timed_out)
     return fail(Errc::timed_out, name() + " does not answer " + words.front());
   if (!replies) return std::unexpected(std::move(replies).error());
-  const bool is_refused = replies->front().text.starts_with("WRONGPASS");
+  const Bytes first = replies->front().text;
+  const bool is_refused = first.starts_with("WRONGPASS") || first.starts_with("TRYAGAIN");
   resp::Value& reply = is_refused ? replies->front() : replies->back();
   if (reply.is_error()) return fail(Errc::custom, name() + ": " + reply.text);
   return std::move(reply);

@@ -13,5 +13,7 @@ namespace banyan::doctor {
 // `info` is the INFO of the node that `access` leads to. The other nodes are tried with the same
 // login, then with $REDISCLI_AUTH, and then without a password.
 operations::Survey survey_around(Loop& loop, const Access& access, const Fields& info);
+// Likewise for the servers of a URL, whose password files have been read.
+operations::Survey survey_of(Loop& loop, client::Deployment deployment);
 
 }  // namespace banyan::doctor

@@ -23,16 +23,34 @@ std::string timestamp(UnixMs time) {
 // The lines that follow the headline.
 std::string details_of(const Message& message) {
   std::vector<std::string> lines;
-  for (const std::string& address : message.condition.lost_primaries)
-    lines.push_back(fmt::format("{} was a primary and does not answer.", address));
-  for (const std::string& problem : message.problems)
-    if (message.condition.severity != Severity::none && problem != message.condition.headline)
-      lines.push_back(problem);
+  if (message.condition.severity == Severity::none) return "";
+  for (const Incident& incident : message.incidents)
+    for (const Finding& finding : incident.findings)
+      if (finding.sentences() != message.condition.headline)
+        lines.push_back((&finding == &incident.cause() ? "" : "- ") + finding.sentences());
   if (const std::size_t count = lines.size(); count > kItemsShown + 1) {
     lines.resize(kItemsShown);
     lines.push_back(fmt::format("The dashboard lists {} more problems.", count - kItemsShown));
   }
+  for (const std::string& address : message.condition.lost_primaries)
+    lines.push_back(fmt::format("{} was a primary and does not answer.", address));
+  if (const std::string remedy =
+          message.incidents.empty() ? "" : message.incidents[0].cause().remedy.text();
+      !remedy.empty())
+    lines.push_back("Remedy: " + remedy);
   return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+void write_alert_incident(json::Writer& out, const Incident& incident) {
+  const Finding& cause = incident.cause();
+  std::vector<std::string> consequences;
+  for (const Finding& finding : std::span(incident.findings).subspan(1))
+    consequences.push_back(finding.sentences());
+  out.object({{"code", cause.code},
+              {"subject", cause.subject},
+              {"cause", cause.sentences()},
+              {"remedy", cause.remedy.text()},
+              {"consequences", consequences}});
 }
 
 // Slack reads these three characters as markup, and the text includes what servers have said.
@@ -59,6 +77,7 @@ std::string webhook_body(const Message& message) {
                              {"headline", condition.headline},
                              {"lost_primaries", lost},
                              {"problems", message.problems},
+                             {"incidents", json::list(message.incidents, write_alert_incident)},
                              {"incident_began", message.began},
                              {"time", message.time}});
 }

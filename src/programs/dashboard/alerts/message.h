@@ -28,6 +28,7 @@ struct Message {
   Condition condition;
   Severity previous = Severity::none;  // the severity of the last message to this receiver
   std::vector<std::string> problems = {};
+  std::vector<Incident> incidents = {};
   UnixMs began = 0;  // when the incident began
   UnixMs time = 0;
 };

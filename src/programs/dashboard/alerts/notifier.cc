@@ -54,6 +54,7 @@ void Notifier::look(const Survey& survey, const Verdict& verdict, Instant now, U
     Message message = {.deployment = deployment_,
                        .condition = has_news ? present : channel.announced,
                        .previous = channel.announced.severity,
+                       .incidents = verdict.incidents,
                        .began = was_fine ? time : channel.began,
                        .time = time};
     for (const Finding& finding : verdict.findings)

@@ -23,13 +23,14 @@ void Activity::add(Entry entry) {
   entries_.push_back(std::move(entry));
 }
 
-std::size_t Activity::look(const Survey& survey, UnixMs now) {
+std::size_t Activity::look(const Survey& survey, const Verdict& verdict, UnixMs now) {
   const std::uint64_t before = last_number_;
   for (Entry& entry : std::exchange(reported_, {})) add(std::move(entry));
   for (const auto& [address, node] : survey.nodes()) look_at_node(address, node, now);
   std::erase_if(nodes_, [&](const auto& entry) { return !survey.nodes().contains(entry.first); });
   std::erase_if(leads_, [&](const auto& entry) { return !survey.groups().contains(entry.first); });
   for (const auto& [number, group] : survey.groups()) look_at_group(number, group, survey, now);
+  look_at_verdict(verdict, now);
   return std::min<std::size_t>(last_number_ - before, entries_.size());
 }
 
@@ -46,6 +47,25 @@ void Activity::restore(std::deque<Entry> older) {
 Activity::Lead Activity::lead_of(std::size_t group) const {
   const auto found = leads_.find(group);
   return found == leads_.end() ? Lead() : found->second;
+}
+
+// An outage may not be over merely because the dashboard cannot see it any more.
+void Activity::look_at_verdict(const Verdict& verdict, UnixMs now) {
+  if (verdict.headline.starts_with("Serving")) {
+    if (outage_ && !outage_->entered.empty())
+      add(now, fmt::format("The outage is over, after {}.", length_text(now - outage_->began)));
+    has_served_ = true;
+    return outage_.reset();
+  }
+  if (verdict.level != Level::bad || !has_served_) return;
+  if (!outage_) outage_ = {now, now, verdict.headline};
+  if (std::exchange(outage_->headline, verdict.headline) != verdict.headline)
+    outage_->changed = now;
+  if (outage_->entered == verdict.headline || now < outage_->changed + kOutageMin) return;
+  const bool is_first = std::exchange(outage_->entered, verdict.headline).empty();
+  add(is_first ? outage_->began : outage_->changed,
+      fmt::format("{} {}", is_first ? "An outage has begun." : "The outage has changed.",
+                  verdict.headline));
 }
 
 void Activity::look_at_node(const std::string& address, const Node& node, UnixMs now) {

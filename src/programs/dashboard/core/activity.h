@@ -1,4 +1,4 @@
-// Activity: the timed events of a deployment, such as new primaries and nodes that stopped
+// Activity: the timed events of a deployment, such as outages, new primaries and nodes that stopped
 // answering, came back or joined, and what users have deleted or overwritten.
 //
 // Invariants   The state that is found at startup produces no events. There are at most kEntriesMax
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "operations/survey.h"
+#include "operations/judge.h"
 #include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
@@ -33,7 +33,7 @@ class Activity {
   void report(Entry entry) { reported_.push_back(std::move(entry)); }
 
   // Compares the survey with what it was before. Returns how many entries are new.
-  std::size_t look(const Survey& survey, UnixMs now);
+  std::size_t look(const Survey& survey, const Verdict& verdict, UnixMs now);
   const std::deque<Entry>& entries() const { return entries_; }
   // Inserts the stored entries that are older than the first entry, and renumbers all entries.
   void restore(std::deque<Entry> older);
@@ -52,6 +52,14 @@ class Activity {
     std::string run_id;
   };
 
+  // A planned handover can look like an outage for one round of polls.
+  static constexpr UnixMs kOutageMin = 2'000;
+  struct Downtime {
+    UnixMs began, changed;               // `changed`: when it got this headline
+    std::string headline, entered = {};  // `entered`: the headline of its last entry
+  };
+
+  void look_at_verdict(const Verdict& verdict, UnixMs now);
   void add(Entry entry);
   void add(UnixMs time, std::string text) { add({0, time, std::move(text)}); }
   void look_at_node(const std::string& address, const Node& node, UnixMs now);
@@ -62,6 +70,8 @@ class Activity {
   std::uint64_t last_number_ = 0;
   std::map<std::string, Before> nodes_;
   std::map<std::size_t, Lead> leads_;
+  std::optional<Downtime> outage_;
+  bool has_served_ = false;
 };
 
 }  // namespace banyan::dashboard

@@ -86,7 +86,8 @@ void write_node(json::Writer& out, const std::string& address, const Node& node,
   out.end_object();
 }
 
-void write_group(json::Writer& out, const Group& group, const Activity::Lead& lead) {
+void write_group(json::Writer& out, const Group& group, const Activity::Lead& lead, Outage outage) {
+  constexpr std::array kOutages = {"none", "writes", "new_clients", "all"};
   const auto write_range = [](json::Writer& to, const auto& range) {
     to.array({range.first, range.second});
   };
@@ -95,6 +96,7 @@ void write_group(json::Writer& out, const Group& group, const Activity::Lead& le
               {"changed", lead.changed},
               {"former", lead.former},
               {"silent_ms", lead.silent},
+              {"outage", kOutages.at(static_cast<std::size_t>(outage))},
               {"nodes", group.nodes},
               {"slots", json::list(group.slots, write_range)}});
 }
@@ -124,6 +126,26 @@ void write_totals(json::Writer& out, const Survey& survey, const Load& total) {
   out.end_object();
 }
 
+// An incident names its findings by their places among all.
+void write_incident(json::Writer& out, const Incident& incident, const std::vector<Finding>& all) {
+  std::vector<std::int64_t> places, remedies;
+  for (std::size_t i = 0; i < incident.findings.size(); ++i) {
+    const Finding& its = incident.findings[i];
+    places.push_back(std::ranges::find_if(all,
+                                          [&](const Finding& other) {
+                                            return other.code == its.code &&
+                                                   other.subject == its.subject;
+                                          }) -
+                     all.begin());
+    if (incident.shows_remedy[i]) remedies.push_back(places.back());
+  }
+  out.object({{"level", name_of(incident.level)},
+              {"unknown", incident.level == Level::unknown},
+              {"cause", places.front()},
+              {"consequences", std::vector(places.begin() + 1, places.end())},
+              {"remedies", remedies}});
+}
+
 std::string event(const char* name, const std::string& data) {
   return fmt::format("event: {}\ndata: {}\n\n", name, data);
 }
@@ -138,6 +160,7 @@ std::string Board::Summary::write(json::Members more) const {
                  {"level", level},
                  {"headline", headline},
                  {"problems", problems},
+                 {"incidents", incidents},
                  {"totals", totals},
                  {"groups", groups},
                  {"proxies", proxies},
@@ -170,11 +193,17 @@ Board::Summary Board::summarize(UnixMs now) {
                 {"subject", each.subject},
                 {"text", each.text},
                 {"evidence", each.evidence},
-                {"remedy", each.remedy},
+                {"remedy", each.remedy.text()},
+                {"advice", each.remedy.advice},
+                {"mendable", !each.remedy.orders.empty()},
                 {"since", problems_.at(each.text)}});
   };
   const auto write_numbered_group = [this](json::Writer& out, const auto& entry) {
-    write_group(out, entry.second, activity_.lead_of(entry.first));
+    write_group(out, entry.second, activity_.lead_of(entry.first),
+                outage_of(survey_, entry.second));
+  };
+  const auto write_placed_incident = [&findings](json::Writer& out, const Incident& incident) {
+    write_incident(out, incident, findings);
   };
   constexpr const char* kKinds[] = {"servers", "sentinels", "cluster"};
   return {.kind = kKinds[static_cast<std::size_t>(survey_.kind())],
@@ -182,6 +211,7 @@ Board::Summary Board::summarize(UnixMs now) {
           .level = name_of(verdict_.level),
           .headline = verdict_.headline,
           .problems = json::Fragment(json::list(findings, write_problem)),
+          .incidents = json::Fragment(json::list(verdict_.incidents, write_placed_incident)),
           .totals = json::Fragment(
               [this](json::Writer& out) { write_totals(out, survey_, figures_.total()); }),
           .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group)),
@@ -191,11 +221,12 @@ Board::Summary Board::summarize(UnixMs now) {
 
 std::string Board::refresh(UnixMs now) {
   survey_.conclude(now);
+  verdict_ = judge(survey_, {.proxies = proxies_});
   latencies_.forget_silent(survey_);
   figures_.look(survey_, latencies_);
   history_.look(survey_, figures_, now);
   std::string events;
-  const std::size_t news = activity_.look(survey_, now);
+  const std::size_t news = activity_.look(survey_, verdict_, now);
   const auto& entries = activity_.entries();
   for (std::size_t i = entries.size() - news; i < entries.size(); ++i)
     events +=
@@ -217,7 +248,6 @@ std::string Board::refresh(UnixMs now) {
     gone.push_back(entry.first);
     return true;
   });
-  verdict_ = judge(survey_, {.proxies = proxies_});
   Summary summary = summarize(now);
   if (summary == summary_ && changed.empty() && gone.empty()) return events;
   summary_ = std::move(summary);

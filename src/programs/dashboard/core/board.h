@@ -54,7 +54,7 @@ class Board {
     std::string kind;
     std::int64_t slots = 0;
     std::string level, headline;
-    json::Fragment problems, totals, groups, proxies, alerts;
+    json::Fragment problems, incidents, totals, groups, proxies, alerts;
 
     // Writes an object that has the members of the summary, followed by `more`.
     std::string write(json::Members more) const;

@@ -178,7 +178,9 @@ TEST(DashboardBoard, a_stranger_at_the_old_address_of_a_member_does_not_serve_it
                           "a 10.0.0.9:1@2 slave d 0 0 4 connected\n"}) {
     all.map("10.0.0.2:1", others + old);
     all.primary("10.0.0.1:1");
-    EXPECT_EQ(all.headline(), "Slots 0-5000: no primary is available.") << old;
+    EXPECT_EQ(all.headline(),
+              "5001 of 16384 slots are not served. Slots 0-5000: no primary is available.")
+        << old;
   }
 }
 
@@ -211,7 +213,7 @@ TEST(DashboardBoard, a_cluster_that_lacks_slots) {
   std::string holed = kCluster;
   holed.replace(holed.find("10001-16383"), 11, "10001-12000 12003-16383");
   all.map("10.0.0.1:1", holed);
-  EXPECT_EQ(all.headline(), "Slots 12001-12002 have no owner.");
+  EXPECT_EQ(all.headline(), "2 of 16384 slots are not served. Slots 12001-12002 have no owner.");
   all.map("10.0.0.1:1", kCluster);
   all.silent("10.0.0.2:1");
   EXPECT_EQ(all.headline(), "Slots 5001-10000: 10.0.0.2:1 cannot be reached from here.");

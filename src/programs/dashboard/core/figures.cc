@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "operations/judge.h"
+#include "operations/slot_ranges.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -37,7 +40,8 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
                                                    .cpu_ms = facts.cpu_ms,
                                                    .hits = facts.hits,
                                                    .misses = facts.misses,
-                                                   .evictions = facts.evictions});
+                                                   .evictions = facts.evictions,
+                                                   .errors = facts.errors});
   // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate of its
   // requests includes those of tools, so it is used only if nothing better can follow.
   if (before.time == 0 || before.time > node.heard || before.run_id != facts.run_id ||
@@ -58,6 +62,7 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
   if (facts.tool_commands >= 0) load[Measure::tool_requests] = std::round(tools);
   load[Measure::cpu] = rate(&Counters::cpu_ms) / 10;
   load[Measure::evictions] = rate(&Counters::evictions);
+  load[Measure::errors] = rate(&Counters::errors);
   load[Measure::hits] = percent_of(counters.hits_per_s, counters.lookups_per_s);
 }
 
@@ -82,6 +87,7 @@ void Figures::look(const Survey& survey, const Latencies& latencies) {
     load[Measure::lag] = follows ? as_figure(node.lag_ms) : std::nullopt;
   }
   add_up(survey);
+  add_up_groups(survey);
   total_[Measure::p99] = latencies.p99_us("");
 }
 
@@ -92,18 +98,42 @@ void Figures::add_up(const Survey& survey) {
     if (node.is_sentinel || node.heard == 0 || node.state == Node::State::down) continue;
     const Load& load = loads_.at(address);
     for (const Measure measure : {Measure::requests, Measure::tool_requests, Measure::clients,
-                                  Measure::evictions, Measure::memory, Measure::keys}) {
-      const std::optional<double> value = load[measure];
-      const bool is_copy =
-          node.facts.is_replica && (measure == Measure::memory || measure == Measure::keys);
-      if (value) total_[measure] = total_[measure].value_or(0) + (is_copy ? 0 : *value);
-    }
+                                  Measure::evictions, Measure::errors})
+      if (load[measure]) total_[measure] = total_[measure].value_or(0) + *load[measure];
     for (const Measure measure : {Measure::cpu, Measure::behind, Measure::lag})
       total_[measure] = std::max(total_[measure], load[measure]);
     hits += counters_.at(address).hits_per_s;
     lookups += counters_.at(address).lookups_per_s;
   }
   total_[Measure::hits] = percent_of(hits, lookups);
+}
+
+// A sum without one of the primaries would look like a loss of keys.
+void Figures::add_up_groups(const Survey& survey) {
+  double keys = 0, memory = 0, all = 0, unserved = 0;
+  bool is_complete = !survey.groups().empty();
+  if (survey.kind() == Survey::Kind::cluster)
+    all = unserved = count_slots(survey.slots_without_owner());
+  for (const auto& [number, group] : survey.groups()) {
+    const double share = survey.slots() != 0 ? count_slots(group.slots) : 1;
+    all += share;
+    if (outage_of(survey, group) != Outage::none) unserved += share;
+    const auto primary = survey.nodes().find(group.primary);
+    if (primary == survey.nodes().end() || primary->second.heard == 0 ||
+        primary->second.state == Node::State::down || primary->second.facts.is_loading) {
+      is_complete &= !survey.serves_keys(group);
+      continue;
+    }
+    keys += static_cast<double>(primary->second.facts.keys);
+    memory += static_cast<double>(primary->second.facts.memory);
+  }
+  if (std::ranges::none_of(survey.nodes(), [](const auto& entry) {
+        return entry.second.state == Node::State::waiting;
+      }))
+    total_[Measure::unserved] = percent_of(unserved, all);
+  if (!is_complete) return;
+  total_[Measure::keys] = keys;
+  total_[Measure::memory] = memory;
 }
 
 }  // namespace banyan::dashboard

@@ -3,8 +3,9 @@
 //
 // Invariants   A figure that is not known is absent, never 0. Rates are the difference between the
 //              last two replies to INFO. In the total of all nodes, memory and keys are those of
-//              the primaries, and the CPU and the lag are those of the worst node. If a server does
-//              not count the requests of tools, they are estimated from its Latencies.
+//              the primaries, and unknown if those of one are. The CPU and the lag are those of the
+//              worst node. If a server does not count the requests of tools, they are estimated
+//              from its Latencies.
 // Threads      None.
 #pragma once
 
@@ -32,12 +33,15 @@ enum class Measure : std::uint8_t {
   keys,
   clients,
   lag,
-  tool_requests  // `requests` has only those of applications
+  tool_requests,  // `requests` has only those of applications
+  errors,         // error replies, without redirections
+  unserved        // the percentage of the slots or groups that are in an outage; only in the total
 };
 inline constexpr std::array kMeasureNames = {
-    "requests_per_s", "memory_bytes", "behind_bytes",       "cpu_percent",
-    "p99_us",         "hit_percent",  "evictions_per_s",    "keys",
-    "clients",        "lag_ms",       "tool_requests_per_s"};
+    "requests_per_s",  "memory_bytes", "behind_bytes",        "cpu_percent",
+    "p99_us",          "hit_percent",  "evictions_per_s",     "keys",
+    "clients",         "lag_ms",       "tool_requests_per_s", "errors_per_s",
+    "unserved_percent"};
 
 struct Load {
   std::array<std::optional<double>, kMeasureNames.size()> values = {};
@@ -63,12 +67,14 @@ class Figures {
   struct Counters {
     std::string run_id;
     UnixMs time = 0;
-    std::int64_t commands = 0, tool_commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
+    std::int64_t commands = 0, tool_commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0,
+                 errors = 0;
     double hits_per_s = 0, lookups_per_s = 0;
   };
 
   void take_rates(const Node& node, Counters& counters, Load& load);
   void add_up(const Survey& survey);
+  void add_up_groups(const Survey& survey);
 
   std::map<std::string, Counters> counters_;
   std::map<std::string, Load> loads_;

@@ -27,8 +27,8 @@ class Combination {
     for (std::size_t i = 0; i < sample.size(); ++i) {
       if (std::isnan(sample[i])) continue;
       const auto measure = static_cast<Measure>(i);
-      const bool keeps_peak =
-          measure == Measure::p99 || measure == Measure::lag || measure == Measure::behind;
+      const bool keeps_peak = measure == Measure::p99 || measure == Measure::lag ||
+                              measure == Measure::behind || measure == Measure::unserved;
       const double before = load_.values[i].value_or(0), value = sample[i];
       load_.values[i] =
           keeps_peak ? std::max(before, value) : before + (value - before) / ++counts_[i];

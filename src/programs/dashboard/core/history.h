@@ -2,10 +2,10 @@
 //
 // Vocabulary   A *row* has the load of all nodes during one step of time. A *tier* is a series of
 //              rows with one length of step. Each tier is made from the next finer one, and reaches
-//              further back. A row has the mean of the finer rows, but their maximum for latency
-//              and lag, so that a short peak stays visible.
+//              further back. A row has the mean of the finer rows, but their maximum for latency,
+//              lag and outages, so that a short peak stays visible.
 // Invariants   The times of a tier's rows increase. What was not known stays unknown, never 0. A
-//              row never changes, so another thread may read it. A node takes at most 90 KB.
+//              row never changes, so another thread may read it. A node takes at most 100 KB.
 // Threads      None. The time comes with look().
 #pragma once
 

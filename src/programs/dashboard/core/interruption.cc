@@ -40,6 +40,8 @@ std::vector<Order> questions_after_interruption(const Plan& plan) {
 std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Survey& survey,
                                   const std::vector<resp::Value>& replies) {
   const std::vector<Order>& orders = plan.steps[step].orders;
+  // A remedy was right for the state in which a user confirmed it, which may have passed.
+  if (plan.mends()) return {};
   // SHUTDOWN is not repeated, because the server may have become a primary meanwhile.
   if (plan.is_chore()) return orders.at(0).words[0] == "SHUTDOWN" ? std::vector<Order>() : orders;
   if (plan.promotion) {

@@ -18,7 +18,7 @@ constexpr auto kIgnored = [](const Result<>&) {};
 
 std::string kind_of(const Plan& plan) {
   if (!plan.program.empty()) return plan.program;
-  return plan.promotion ? "promotion" : plan.is_chore() ? "chore" : "slots";
+  return plan.promotion ? "promotion" : plan.is_chore() || plan.mends() ? "chore" : "slots";
 }
 
 // The routes of a finished job are left out, because they can be long and the page does not draw

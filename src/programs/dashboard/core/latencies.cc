@@ -19,6 +19,11 @@ std::int64_t plausible(std::int64_t count) {
 
 }  // namespace
 
+bool is_for_tools(Bytes command) {
+  const Bytes name = command.substr(0, command.find('|'));
+  return is_housekeeping(command) || name == "acl" || name == "lease" || name == "failover";
+}
+
 void Latencies::Usage::add(const Usage& other, int sign) {
   calls += sign * other.calls;
   us += sign * other.us;
@@ -80,7 +85,13 @@ void Latencies::on_report(const std::string& address, const resp::Value& stats,
       if (const auto before = last.totals.find(name); before != last.totals.end())
         recent.add(before->second, -1);
       if (recent.calls == 0) continue;
-      if (!is_housekeeping(name)) next.of_clients.add(recent);
+      // Each Sentinel publishes every two seconds, and a replica also applies its primary's.
+      const bool are_hellos =
+          name == "publish" && recent.calls <= sentinels_ * (next.window_ms / 1000 + 3);
+      if (are_hellos || is_for_tools(name))
+        next.of_tools.insert(name);
+      else
+        next.of_clients.add(recent);
       next.recent[name] = recent;
     }
   }
@@ -88,6 +99,8 @@ void Latencies::on_report(const std::string& address, const resp::Value& stats,
 }
 
 void Latencies::forget_silent(const Survey& survey) {
+  sentinels_ = std::ranges::count_if(survey.nodes(),
+                                     [](const auto& entry) { return entry.second.is_sentinel; });
   std::erase_if(nodes_, [&](const auto& entry) {
     const auto node = survey.nodes().find(entry.first);
     return node == survey.nodes().end() || !node->second.is_up();
@@ -103,7 +116,7 @@ std::optional<Latencies::Rates> Latencies::rates(const std::string& address) con
   for (const auto& [name, usage] : reports.recent) {
     const double rate =
         static_cast<double>(usage.calls) * 1000 / static_cast<double>(reports.window_ms);
-    (is_housekeeping(name) ? rates.housekeeping : rates.others) += rate;
+    (is_for_tools(name) ? rates.housekeeping : rates.others) += rate;
     if (name == "publish") rates.publish = rate;
   }
   return rates;
@@ -125,8 +138,8 @@ std::string Latencies::write(const std::string& address) const {
     Usage sum = {};
     double calls_per_s = 0, slowest_us = -1;
   };
-  std::map<Bytes, Row> by_name;
-  std::vector<Row> commands, nodes;
+  std::map<std::pair<bool, Bytes>, Row> by_name;  // the flag marks those of tools
+  std::vector<Row> commands, of_tools, nodes;
   std::vector<std::string> errors;
   UnixMs window_ms = 0;
   double all_us = 0;
@@ -140,17 +153,18 @@ std::string Latencies::write(const std::string& address) const {
                      .sum = reports.of_clients,
                      .calls_per_s = static_cast<double>(reports.of_clients.calls) / seconds});
     for (const auto& [name, usage] : reports.recent) {
-      Row& row = by_name[name];
+      const bool is_of_tools = reports.of_tools.contains(name);
+      Row& row = by_name[{is_of_tools, name}];
       row.name = name;
       row.sum.add(usage);
       row.calls_per_s += static_cast<double>(usage.calls) / seconds;
-      all_us += static_cast<double>(usage.us);
+      if (!is_of_tools) all_us += static_cast<double>(usage.us);
       const double us = usage.p99_us().value_or(0);
       if (us > row.slowest_us) row.slowest_node = node;
       row.slowest_us = std::max(row.slowest_us, us);
     }
   }
-  for (const auto& [name, row] : by_name) commands.push_back(row);
+  for (const auto& [key, row] : by_name) (key.first ? of_tools : commands).push_back(row);
   std::ranges::stable_sort(commands, std::greater(), [](const Row& row) { return row.sum.us; });
   const auto write_command = [all_us](json::Writer& out, const Row& row) {
     const auto us = static_cast<double>(row.sum.us);
@@ -161,6 +175,11 @@ std::string Latencies::write(const std::string& address) const {
                 {"p99_us", rounded(row.sum.p99_us())},
                 {"slowest_node", row.slowest_node}});
   };
+  const auto write_tool_command = [](json::Writer& out, const Row& row) {
+    out.object({{"name", row.name},
+                {"calls_per_s", rounded(row.calls_per_s)},
+                {"p99_us", rounded(row.sum.p99_us())}});
+  };
   const auto write_row_of_node = [](json::Writer& out, const Row& row) {
     out.object({{"address", row.name},
                 {"calls_per_s", rounded(row.calls_per_s)},
@@ -168,6 +187,7 @@ std::string Latencies::write(const std::string& address) const {
   };
   return json::write_object({{"window_ms", window_ms},
                              {"commands", json::list(commands, write_command)},
+                             {"tool_commands", json::list(of_tools, write_tool_command)},
                              {"nodes", json::list(nodes, write_row_of_node)},
                              {"errors", errors}});
 }

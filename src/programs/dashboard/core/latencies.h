@@ -3,8 +3,8 @@
 // Servers report totals since their start, which hide the present. This class therefore keeps the
 // difference between the last two reports of each node.
 //
-// Invariants   The percentile of a node, or of all nodes, leaves out the housekeeping commands
-//              (base/tools.h). A percentile is interpolated within a bucket
+// Invariants   The commands of tools (base/tools.h) are listed apart, and count for no percentile
+//              of a node or of all nodes. A percentile is interpolated within a bucket
 //              of the server's histogram, and each bucket is twice as wide as the one before it.
 // Threads      None. The time comes with each call.
 // Failure      A node that refuses the commands has no figures, and write() lists its error.
@@ -13,12 +13,16 @@
 #include <array>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "operations/survey.h"
 #include "programs/dashboard/core/operations.h"
 
 namespace banyan::dashboard {
+
+// Whether only tools send this command, so that it says nothing about the applications.
+bool is_for_tools(Bytes command);
 
 class Latencies {
  public:
@@ -55,13 +59,15 @@ class Latencies {
   struct Reports {
     UnixMs time = 0, window_ms = 0;
     ByCommand totals = {}, recent = {};
-    Usage of_clients = {};  // the sum of `recent`, without monitoring and replication
+    std::set<std::string> of_tools = {};  // the names in `recent` that applications have not sent
+    Usage of_clients = {};                // the sum of the others
     std::string error = {};
   };
 
   static ByCommand read(const resp::Value& stats, const resp::Value& histograms);
 
   std::map<std::string, Reports> nodes_;  // by address
+  std::int64_t sentinels_ = 0;
 };
 
 }  // namespace banyan::dashboard

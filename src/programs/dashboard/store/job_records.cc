@@ -74,7 +74,9 @@ Plan read_plan(const Value& record) {
             .questions = read_orders(member(record, "questions")),
             .withdrawal = read_orders(member(record, "withdrawal")),
             .timeout = std::chrono::milliseconds(member(record, "patience_ms").integer),
-            .program = member(record, "program").text};
+            .program = member(record, "program").text,
+            .mended_code = member(record, "mended_code").text,
+            .mended_subject = member(record, "mended_subject").text};
   for (const Value& step : member(record, "steps").items)
     plan.steps.push_back({.orders = read_orders(member(step, "orders")),
                           .moves = read_moves(member(step, "moves"))});
@@ -140,7 +142,9 @@ std::string write_plan(const Plan& plan) {
                              {"patience_ms", plan.timeout / 1ms},
                              {"leaver", plan.leaver},
                              {"backup", plan.is_backup},
-                             {"program", plan.program}});
+                             {"program", plan.program},
+                             {"mended_code", plan.mended_code},
+                             {"mended_subject", plan.mended_subject}});
 }
 
 std::string write_job(const Jobs::Job& job) {

@@ -54,7 +54,7 @@ struct DashboardKeeper : testing::Test {
                                                     each, primary[0])),
             now);
       survey.conclude(now);
-      activity.look(survey, now);
+      activity.look(survey, {}, now);
     }
   }
   std::size_t stored() const { return store.all.size(); }

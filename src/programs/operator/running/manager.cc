@@ -35,11 +35,15 @@ Error Manager::run() {
   http::Server pages(loop, [this](const http::Request& request, const Address&) -> http::Response {
     return answer(request);
   });
-  Result<std::unique_ptr<Listener>> listener;
-  if (told_.metrics)
-    listener = loop.listen(*told_.metrics, {}, [&](std::unique_ptr<Stream> stream) {
-      pages.accept(std::move(stream));
-    });
+  const auto listen = [&](const Address& at) {
+    return loop.listen(at, {},
+                       [&](std::unique_ptr<Stream> stream) { pages.accept(std::move(stream)); });
+  };
+  Result<std::unique_ptr<Listener>> listener, ipv6_listener;
+  if (told_.metrics) listener = listen(*told_.metrics);
+  // One manifest serves clusters with either kind of address. A node may lack IPv6.
+  if (told_.metrics && told_.metrics->host == "0.0.0.0")
+    ipv6_listener = listen({"::", told_.metrics->port, ""});
   if (!listener) return std::move(listener).error().in("listen on " + told_.metrics->to_string());
   // The threads must inherit the blocked signals. The campaign ends the process when it has
   // resigned.

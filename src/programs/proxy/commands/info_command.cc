@@ -22,6 +22,25 @@ PoolCounters traffic_of(WorkerContext& worker, const Pool& pool) {
   return sum;
 }
 
+// The URL of each group or of the cluster, without its logins, so that a tool can find the servers.
+std::string origin_lines(const client::Deployment& servers) {
+  std::string lines = fmt::format("proxy_slots:{}\r\n", servers.slots);
+  for (std::size_t i = 0; i < servers.origins.size(); ++i) {
+    const client::Origin& origin = servers.origins[i];
+    const bool has_sentinels = !origin.sentinel_group.empty();
+    std::string url = fmt::format("{}{}://", servers.login.is_encrypted ? "rediss" : "redis",
+                                  servers.is_cluster ? "+cluster"
+                                  : has_sentinels    ? "+sentinel"
+                                                     : "");
+    for (const Address& server : origin.servers) url += server.to_string() + ",";
+    url.pop_back();
+    if (has_sentinels) url += "/" + origin.sentinel_group;
+    if (!origin.servers[0].path.empty()) url = "unix://" + origin.servers[0].path;
+    lines += fmt::format("origin{}:{}\r\n", i, url);
+  }
+  return lines;
+}
+
 }  // namespace
 
 // Sections that are unknown or were not requested are left out. Client libraries look for
@@ -33,7 +52,7 @@ void run_info(const Call& call) {
   if (wanted.empty() || wanted.contains("all") || wanted.contains("default") ||
       wanted.contains("everything"))
     wanted = {"server",  "clients", "persistence", "stats", "replication",
-              "cluster", "servers", "latency",     "links"};
+              "cluster", "servers", "latency",     "links", "origins"};
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
       "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
@@ -71,6 +90,7 @@ void run_info(const Call& call) {
             {"Cluster", "cluster_enabled:0\r\n"}};
         for (InfoSection& section : info_sections(*pool, traffic))
           sections.push_back(std::move(section));
+        sections.push_back({"Origins", origin_lines(pool->servers)});
         if (!links.empty()) sections.push_back({"Links", links});
         std::string text;
         for (const auto& [name, content] : sections)

@@ -1,0 +1,134 @@
+// Findings form incidents, and their remedies fit the state and the platform.
+#include "operations/judged_for_test.h"
+#include "operations/plan.h"
+#include "operations/platform.h"
+
+namespace banyan::operations {
+namespace {
+
+// Returns for example "node_down(no_successor critical_machine) disk_error()".
+std::string outline_of(const Verdict& verdict) {
+  std::vector<std::string> all;
+  for (const Incident& incident : verdict.incidents) {
+    std::vector<Bytes> codes;
+    for (const Finding& each : std::span(incident.findings).subspan(1))
+      if (codes.empty() || codes.back() != each.code) codes.push_back(each.code);
+    all.push_back(fmt::format("{}({})", incident.cause().code, fmt::join(codes, " ")));
+  }
+  return fmt::format("{}", fmt::join(all, " "));
+}
+
+struct Incidents : JudgeOfGroup {
+  void lose_second_machine() {
+    change = [](const std::string&, Watch& its) {
+      its.replicas[0].is_reached = false;
+      for (Watched& each : its.sentinels) each.is_reached = !each.address.starts_with("10.0.0.2");
+    };
+    headline();
+    for (const char* address : {"10.0.0.2:6379", "10.0.0.2:26379"}) all.silent(address);
+  }
+};
+
+TEST_F(Incidents, a_dead_machine_is_one_incident_and_a_full_disk_elsewhere_another) {
+  all.proxies = {{"10.0.0.1:6390", ProxyView::State::up},
+                 {"10.0.0.2:6390", ProxyView::State::down}};
+  lose_second_machine();
+  EXPECT_TRUE(
+      all.headline().starts_with("Serving, but the machine 10.0.0.2 does not answer, and "));
+  const std::string machine = "machine_down(node_down proxy_down no_successor critical_machine)";
+  EXPECT_EQ(outline_of(all.verdict), machine);
+  all.set_fields(server_on(1), "aof_last_write_status:err\n");
+  all.primary(server_on(1));
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 refuses writes.");
+  EXPECT_EQ(outline_of(all.verdict),
+            "disk_error(writes_refused) machine_down(node_down proxy_down no_successor)");
+}
+
+TEST_F(Incidents, a_machine_on_which_anything_answers_is_not_down) {
+  lose_second_machine();
+  all.survey().on_failure("10.0.0.2:26379", "NOAUTH Authentication required", all.now(), true);
+  all.headline();
+  EXPECT_EQ(all.verdict.find({"machine_down", "machine_unseen"}), nullptr);
+}
+
+TEST_F(Incidents, a_node_that_never_answered_is_started_like_the_others) {
+  all.set_fields(server_on(1), "config_file:/etc/banyan/banyan@6379.conf\n");
+  change = [](const std::string&, Watch& its) {
+    its.replicas.push_back({.address = "10.0.0.9:7001", .is_down = true});
+  };
+  headline();
+  all.silent("10.0.0.9:7001");
+  all.headline();
+  EXPECT_EQ(all.verdict.find({"node_down"})->remedy.lines,
+            std::vector<std::string>{"ssh root@10.0.0.9 systemctl restart banyan@7001"});
+  all.survey().on_machine("10.0.0.9:7001", "node1",
+                          "shop-server-2.shop-pods.team.svc.cluster.local");
+  all.headline();
+  EXPECT_EQ(all.verdict.find({"node_down"})->remedy.lines.back(),
+            "kubectl -n team delete pod shop-server-2");
+}
+
+TEST_F(Incidents, what_a_server_says_cannot_become_a_command) {
+  all.set_fields(server_on(1), "aof_last_write_status:err\n");
+  headline();
+  all.survey().on_report(server_on(1), {.settings = {{"dir", "/a'; id\n"}}}, 0);
+  all.headline();
+  EXPECT_EQ(shell_word("/a'; id\n"), R"('/a'\''; id?')");
+  EXPECT_EQ(all.verdict.find({"disk_error"})->remedy.lines[0],
+            "ssh root@10.0.0.1 " + shell_word("df -h " + shell_word("/a'; id\n")));
+}
+
+TEST_F(Incidents, an_error_of_the_server_is_evidence_unless_it_is_about_the_login) {
+  const auto after = [this](Bytes error) {
+    headline();
+    all.survey().on_failure(server_on(1), error, all.now(), true);
+    all.headline();
+    return all.codes();
+  };
+  EXPECT_EQ(after("AUTH: ERR max number of clients reached"), "clients_full");
+  EXPECT_EQ(all.verdict.level, Level::bad);
+  EXPECT_EQ(after("BUSY Redis is busy running a script"), "node_refuses");
+  for (const Bytes error : {"AUTH: WRONGPASS invalid", "NOPERM no", "AUTH: ERR invalid password"})
+    EXPECT_EQ(after(error), "node_unseen? primary_unseen?");
+}
+
+TEST_F(Incidents, a_remedy_is_not_done_merely_because_its_node_fell_silent) {
+  all.set_fields(server_on(2), "slave_priority:0\n");
+  headline();
+  const Plan plan = plan_remedy(all.survey(), "no_successor", server_on(1)).value();
+  EXPECT_EQ(plan.commands(),
+            std::vector<std::string>{"10.0.0.2:6379> CONFIG SET replica-priority 100"});
+  EXPECT_EQ(plan.look(0, all.survey(), {}).state, Progress::State::running);
+  all.set_fields(server_on(2), "");
+  headline();
+  EXPECT_EQ(plan.look(0, all.survey(), {}).state, Progress::State::done);
+  all.silent(server_on(1));
+  all.headline();
+  EXPECT_EQ(plan.look(0, all.survey(), {}).state, Progress::State::running);
+}
+
+TEST(HeadlineOfCluster, says_how_many_slots_are_not_served) {
+  const auto with = [](const std::string& fields, const Report& report) {
+    Judged all("redis+cluster://10.0.0.1:6379");
+    all.map(server_on(1),
+            "a 10.0.0.1:6379@2 myself,master - 0 0 1 connected 0-5000\n"
+            "b 10.0.0.2:6379@2 master - 0 0 2 connected 5001-16000\n"
+            "c 10.0.0.3:6379@2 master,fail - 0 0 3 connected 16001-16383\n");
+    all.set_fields(server_on(1), fields);
+    for (const int i : {1, 2}) {
+      all.primary(server_on(i));
+      all.survey().on_report(server_on(i), report, 0);
+    }
+    all.silent(server_on(3));
+    return all.headline();
+  };
+  EXPECT_EQ(with("", {}), "383 of 16384 slots are not served. 10.0.0.3:6379 is down.");
+  EXPECT_TRUE(
+      with("writes_refusal:OOM full\n", {})
+          .starts_with("383 of 16384 slots are not served, and 5001 more take no writes. "));
+  EXPECT_EQ(with("", {.settings = {{"cluster-require-full-coverage", "yes"}}}),
+            "No slot is served. 10.0.0.3:6379 is down.");
+}
+
+}  // namespace
+}  // namespace banyan::operations
