@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/amounts.h"
+#include "base/number.h"
 #include "operations/rules.h"
 
 namespace banyan::operations {
@@ -116,6 +117,29 @@ void judge_voter(const Scene& scene, const std::string& address, const Node& nod
                                      {"appendonly", "yes", "appendfsync", "always"})});
 }
 
+// While most Sentinels are missing, a server can serve only without a lease.
+void compare_leases(const Scene& scene, const Group& group, Findings& to) {
+  const std::vector<std::string> sentinels = scene.sentinels_of(group);
+  const std::vector<std::string> leased = scene.servers_where(group, [](const Node& node) {
+    return parse_int(node.report.setting("primary-lease")).value_or(0) > 0;
+  });
+  const std::vector<std::string> free = scene.servers_where(
+      group, [](const Node& node) { return node.report.setting("primary-lease") == "0"; });
+  if (sentinels.empty() || leased.empty() || free.empty() ||
+      sentinels.size() * 2 <=
+          scene.node(sentinels[0]).report.watches.at(group.watched_as).sentinels.size() + 1)
+    return;
+  const std::string lease(scene.node(leased[0]).report.setting("primary-lease"));
+  to.push_back({Level::warn,
+                "lease_differs",
+                group.name,
+                fmt::format("Only some servers of {} need a lease.", group.name),
+                fmt::format("As a primary that is cut off, {} would go on accepting writes.",
+                            fmt::join(free, " or ")),
+                scene.platform.set("Give all servers the lease.", free, {"primary-lease", lease}),
+                {free.begin(), free.end()}});
+}
+
 }  // namespace
 
 void judge_sentinels(const Scene& scene, const Group& group, Findings& to) {
@@ -129,6 +153,7 @@ void judge_sentinels(const Scene& scene, const Group& group, Findings& to) {
     judge_quorum(scene, address, group, watch->second, to);
     judge_sentinel(scene, address, node, group, watch->second, to);
   }
+  compare_leases(scene, group, to);
   if (!is_watched)
     to.push_back({Level::warn,
                   "no_sentinels",

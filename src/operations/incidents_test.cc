@@ -90,6 +90,10 @@ TEST_F(Incidents, an_error_of_the_server_is_evidence_unless_it_is_about_the_logi
   EXPECT_EQ(after("BUSY Redis is busy running a script"), "node_refuses");
   for (const Bytes error : {"AUTH: WRONGPASS invalid", "NOPERM no", "AUTH: ERR invalid password"})
     EXPECT_EQ(after(error), "node_unseen? primary_unseen?");
+  all.survey().on_failure(server_on(1), "CLIENT: BUSY Redis is busy running a script", all.now());
+  all.headline();
+  EXPECT_EQ(all.verdict.findings.at(0).remedy.lines.back(),
+            "redis-cli -h 10.0.0.1 -p 6379 SCRIPT KILL");
 }
 
 TEST_F(Incidents, a_remedy_is_not_done_merely_because_its_node_fell_silent) {
@@ -105,6 +109,41 @@ TEST_F(Incidents, a_remedy_is_not_done_merely_because_its_node_fell_silent) {
   all.silent(server_on(1));
   all.headline();
   EXPECT_EQ(plan.look(0, all.survey(), {}).state, Progress::State::running);
+}
+
+TEST_F(Incidents, promoting_a_replica_that_lacks_the_data_needs_consent) {
+  for (const auto& [keys, is_loss] : {std::pair(0, true), {400, true}, {990, false}}) {
+    all.set_fields(server_on(1), "db0:keys=1000,expires=0\n");
+    all.set_fields(server_on(2), keys == 0 ? "" : fmt::format("db0:keys={},expires=0\n", keys));
+    change = nullptr;
+    headline();
+    all.watch(sentinels, server_on(1), {server_on(2)},
+              [](const std::string&, Watch& its) { its.primary.is_down = true; });
+    all.silent(server_on(1));
+    all.replica(server_on(2), server_on(1), false);
+    all.headline();
+    const Finding* const outage = all.verdict.find({"no_primary"});
+    ASSERT_NE(outage, nullptr) << all.codes();
+    EXPECT_EQ(outage->remedy.loss.has_value(), is_loss) << keys;
+    EXPECT_EQ(outage->remedy.advice.contains("gives up the data"), is_loss) << keys;
+  }
+}
+
+TEST(Remedies, do_not_move_a_primary_in_a_circle) {
+  Judged all("redis+cluster://10.0.0.1:6379");
+  all.map(server_on(1),
+          "a 10.0.0.1:6379@2 myself,master - 0 0 1 connected 0-5000\n"
+          "b 10.0.0.2:6379@2 master - 0 0 2 connected 5001-16383\n"
+          "c 10.0.0.3:6379@2 slave a 0 0 1 connected\n"
+          "d 10.0.0.4:6379@2 slave b 0 0 2 connected\n");
+  for (const int i : {1, 2}) {
+    all.primary(server_on(i), {server_on(i + 2)});
+    all.replica(server_on(i + 2), server_on(i));
+  }
+  all.headline();
+  const Finding* const risk = all.verdict.find({"critical_machine"});
+  ASSERT_NE(risk, nullptr);
+  EXPECT_TRUE(risk->remedy.text().starts_with("Run at least three shards")) << risk->remedy.text();
 }
 
 TEST(HeadlineOfCluster, says_how_many_slots_are_not_served) {

@@ -39,7 +39,7 @@ Remedy give_up_keys(const Scene& scene, const Group& group) {
   Remedy remedy = scene.platform.send(
       fmt::format(
           "{} Only if all of them are lost for good, give up their keys as follows. {} then "
-          "serves their slots, empty, and banyan restore can fill them from a backup.",
+          "serves their slots, empty, and banyan restore --slots can fill them from a backup.",
           first, heir->primary),
       std::move(orders));
   remedy.loss = Destruction{count_slots(group.slots), "slots whose keys are given up"};
@@ -68,9 +68,10 @@ Remedy shrink_voters(const Scene& scene, const Group& group) {
   if (scene.platform.is_described())
     return {advice +
             (scene.platform.is_kubernetes()
-                 ? "delete their claims and pods. The new ones copy the data that are left."
-                 : "install their files on empty machines with the same addresses. The "
-                   "new servers copy the data that are left.")};
+                 ? "delete their claims and pods."
+                 : "install their files on empty machines with the same addresses.") +
+            " The new servers copy the data that are left. Acknowledged writes that only the lost "
+            "ones had are then gone."};
   if (!left.empty() && left.size() + 1 == words_in(scene.node(left[0]).facts.voters).size())
     return scene.platform.set(advice + "remove them. Writes that only they had are lost.", left,
                               {"repl-voters", list});
@@ -84,12 +85,13 @@ Remedy order_sentinel(const Scene& scene, const Group& group, const std::string&
   const Watch& watch = scene.node(sentinel).report.watches.at(group.watched_as);
   const std::int64_t left = std::ssize(scene.sentinels_of(group));
   const bool lacks_majority = left * 2 <= std::ssize(watch.sentinels) + 1;
-  std::vector<Order> orders;
+  // The failover comes first, so that the leases stay if it is refused.
+  std::vector<Order> orders = {{sentinel, {"SENTINEL", "FAILOVER", group.watched_as}}};
   for (const std::string& address : group.nodes)
     if (const Node& node = scene.node(address); lacks_majority && node.is_up() && needs_lease(node))
       orders.push_back({address, {"CONFIG", "SET", "primary-lease", "0"}});
-  const Bytes lease = orders.empty() ? "" : " It serves without a lease until you set one again.";
-  orders.push_back({sentinel, {"SENTINEL", "FAILOVER", group.watched_as}});
+  const Bytes lease =
+      orders.size() == 1 ? "" : " It serves without a lease until you set one again.";
   return scene.platform.send(
       fmt::format(
           "{}If {} is down, and not merely cut off, have a replica promoted. Writes that it "
@@ -118,6 +120,36 @@ Remedy promote_by_hand(const Scene& scene, const Group& group, const std::string
       std::move(orders));
 }
 
+Remedy promote(const Scene& scene, const Group& group, const std::string& best) {
+  const Node& successor = scene.node(best);
+  const bool is_cluster = scene.survey.kind() == Survey::Kind::cluster;
+  if (lacks_voters(scene, group))
+    return is_cluster ? take_over(scene, best, "voters") : shrink_voters(scene, group);
+  if (successor.facts.is_loading) return {fmt::format("Wait until {} has loaded its data.", best)};
+  if (successor.facts.is_in_quorum_mode)
+    return {"The voters elect a primary by themselves. This says why they have not.",
+            {scene.platform.log(best)}};
+  if (is_cluster && !count_owners(scene.survey).are_majority())
+    return take_over(scene, best, "primaries");
+  if (is_cluster)
+    return scene.platform.send(
+        fmt::format("Let {} stand for election. Writes that it lacks are lost.", best),
+        {{best, {"CLUSTER", "FAILOVER", "FORCE"}}});
+  const std::vector<std::string> sentinels = scene.sentinels_of(group);
+  if (sentinels.empty()) return promote_by_hand(scene, group, best);
+  return why_never_promoted(successor).empty() ? order_sentinel(scene, group, sentinels.front())
+                                               : allow_promotion(scene, group);
+}
+
+// The keys of a silent server are known only if it has answered before.
+bool lacks_most_keys(const Scene& scene, const Group& group, const Node& successor) {
+  std::int64_t most = 0;
+  for (const std::string& address : group.nodes)
+    if (const Node& node = scene.node(address); !node.is_up())
+      most = std::max(most, node.heard == 0 ? 1 : node.facts.keys);
+  return successor.facts.keys * 2 < most;
+}
+
 }  // namespace
 
 Owners count_owners(const Survey& survey) {
@@ -142,24 +174,17 @@ Remedy replace_primary(const Scene& scene, const Group& group) {
     const Node& node = scene.node(address);
     return std::pair(why_never_promoted(node).empty(), node.facts.offset);
   });
+  Remedy remedy = promote(scene, group, best);
   const Node& successor = scene.node(best);
-  const bool is_cluster = scene.survey.kind() == Survey::Kind::cluster;
-  if (lacks_voters(scene, group))
-    return is_cluster ? take_over(scene, best, "voters") : shrink_voters(scene, group);
-  if (successor.facts.is_loading) return {fmt::format("Wait until {} has loaded its data.", best)};
-  if (successor.facts.is_in_quorum_mode)
-    return {"The voters elect a primary by themselves. This says why they have not.",
-            {scene.platform.log(best)}};
-  if (is_cluster && !count_owners(scene.survey).are_majority())
-    return take_over(scene, best, "primaries");
-  if (is_cluster)
-    return scene.platform.send(
-        fmt::format("Let {} stand for election. Writes that it lacks are lost.", best),
-        {{best, {"CLUSTER", "FAILOVER", "FORCE"}}});
-  const std::vector<std::string> sentinels = scene.sentinels_of(group);
-  if (sentinels.empty()) return promote_by_hand(scene, group, best);
-  return why_never_promoted(successor).empty() ? order_sentinel(scene, group, sentinels.front())
-                                               : allow_promotion(scene, group);
+  if (successor.facts.is_loading || !lacks_most_keys(scene, group, successor)) return remedy;
+  remedy.advice =
+      fmt::format("{} has {}, so start {} if you can. Anything else gives up the data. {}", best,
+                  successor.facts.keys == 0 ? "no keys" : "less than half of the keys",
+                  silent_servers_of(scene, group), remedy.advice);
+  remedy.loss = group.slots.empty()
+                    ? Destruction{1, "group whose keys are given up"}
+                    : Destruction{count_slots(group.slots), "slots whose keys are given up"};
+  return remedy;
 }
 
 }  // namespace banyan::operations

@@ -255,17 +255,21 @@ class Loss {
     };
     std::multiset<std::string> places;
     std::vector<std::string> successors;
+    std::size_t here = 0;
     for (const auto& [number, group] : survey_.groups()) {
       if (group.slots.empty() || group.primary.empty()) continue;
+      here += lost_.contains(group.primary);
       places.insert(place_of(group.primary));
       for (const std::string& address : group.nodes)
         if (lost_.contains(group.primary) && is_left(address) && is_successor(node(address), group))
           successors.push_back(address);
     }
-    if (successors.empty()) return {"Spread the primaries over three machines."};
-    const std::string best = std::ranges::min(successors, {}, [&](const std::string& address) {
+    const auto load_of = [&](const std::string& address) {
       return places.count(place_of(address));
-    });
+    };
+    std::erase_if(successors, [&](const auto& address) { return load_of(address) + 1 >= here; });
+    if (successors.empty()) return {"Run at least three shards, with primaries on three machines."};
+    const std::string best = std::ranges::min(successors, {}, load_of);
     return scene_.platform.send("Move the role of a primary to another machine.",
                                 {{best, {"CLUSTER", "FAILOVER"}}});
   }

@@ -29,7 +29,7 @@ void judge_rejection(const Scene& scene, const std::string& address, const Node&
                          free_connections(scene, address)});
   to.push_back(
       {level, "node_refuses", address, title_of(address, node) + " refuses commands.", evidence,
-       node.error.starts_with("BUSY")
+       node.error.contains("BUSY ")
            ? Remedy{"A script that has not written yet can be ended.",
                     {scene.platform.cli(address) +
                      (node.error.contains("FUNCTION KILL") ? " FUNCTION" : " SCRIPT") + " KILL"}}

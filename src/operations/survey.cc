@@ -359,7 +359,8 @@ void Survey::on_failure(const std::string& address, Bytes why, UnixMs now, bool 
   if (found == nodes_.end()) return;
   if (why.ends_with('.')) why.remove_suffix(1);
   found->second.error = why;
-  found->second.refuses_login = refuses_login || why.contains(kNoRoomForClients);
+  found->second.refuses_login =
+      refuses_login || why.contains(kNoRoomForClients) || why.contains(": BUSY ");
   if (found->second.state != Node::State::down)
     set_state(found->second, Node::State::unreachable, now);
 }

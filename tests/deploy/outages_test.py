@@ -92,7 +92,8 @@ def test_a_group_that_has_lost_its_primary_and_most_sentinels(nodes: Nodes):
         shop.start()
         shop.expect("at the start", "")
         left = shop.replicas()[0]
-        kill([unit for unit in (*shop.all, *shop.sentinels) if unit.machine != left.machine])
+        lost = [unit for unit in (*shop.all, *shop.sentinels) if unit.machine != left.machine]
+        kill(lost)
         shown = shop.wait_shown(lambda shown: "no_primary" in codes_in(shown) and [
             shown["problems"][each["cause"]]["code"] for each in shown["incidents"]
         ] == ["machine_down"] * 2, "two machines are the causes")
@@ -100,6 +101,11 @@ def test_a_group_that_has_lost_its_primary_and_most_sentinels(nodes: Nodes):
         shop.mend("no_primary")
         shop.wait_shown(is_serving, "the replica serves")
         assert shop.call(left, "SET", "k", "v") == "OK"
+        for unit in lost:
+            unit.start(shop.programs)
+        shop.wait_shown(lambda shown: codes_in(shown) == {"lease_differs"}, "its lease is missed")
+        shop.mend("lease_differs")
+        shop.expect("the lease is back", "")
 
 
 def fill_up(shop: Judged, stack: ExitStack, unit):
@@ -123,6 +129,7 @@ def test_servers_at_maxclients(nodes: Nodes):
                                    (shop.primaries()[0], "bad", "SENTINEL FAILOVER")):
             fill_up(shop, leaked, unit)
             shop.wait_shown(lambda shown: shown["level"] == level, "it matters that much")
+            assert "[clients_full]" in shop.doctor(unit)
             lines = remedy_in(shop.doctor(), "clients_full")
             assert words in lines[-1], lines
             shop.run_lines(lines)

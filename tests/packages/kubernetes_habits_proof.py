@@ -47,7 +47,8 @@ def wait_blocked(banyan: Banyan, words):
 
 
 def check_unharmed(writer: CountingWriter):
-    assert writer.take_report()[0] == [] and writer.lost() == [] and writer.acknowledged
+    errors, lost = writer.take_report()[0], writer.lost()
+    assert not errors and not lost and writer.acknowledged, f"errors: {errors}, lost: {lost}"
 
 
 def refusal_of(work):
@@ -199,7 +200,8 @@ def test_pods_meet_a_quota_and_leave_their_ids_to_openshift(nodes: Nodes):
                            "requests.cpu=20,requests.memory=20Gi")
         kubernetes.kubectl("annotate namespace default openshift.io/sa.scc.uid-range=1000/1000")
         shop = Banyan(kubernetes, "shop").create(copies=2, proxies=1, storage={"ephemeral": True})
-        pods = shop.wait_ready().pods()
+        wait_blocked(shop, "Give the resource its 'memory'")
+        pods = shop.change(memory="64Mi").wait_ready().pods()
         assert len(pods) == 6
         for name, pod in pods.items():
             assert not {"runAsUser", "runAsGroup", "fsGroup"} & set(pod["spec"]["securityContext"])

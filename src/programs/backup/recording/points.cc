@@ -79,8 +79,10 @@ Result<Point> make_point(const Round& round, const Round& later) {
     point.shards.push_back({sighting.asked_at, offset, offset, changes::runs_of(owned),
                             changes::runs_of(moving), sighting.keys});
     point.latest = std::max(point.latest, sighting.answered_at);
-    // A shard without slots takes no writes, so it does not matter when it was last seen.
-    if (owners.empty() || !point.shards.back().slots.empty())
+    // A shard that has given up its slots takes no writes, so it does not matter when it was last
+    // seen. If they were taken from it while it was silent, its keys are missing from the point.
+    if (owners.empty() || !point.shards.back().slots.empty() ||
+        std::ranges::count(sighting.slots->claim.owned, true) > 0)
       point.earliest = std::min(point.earliest, sighting.asked_at);
   }
   if (point.earliest == INT64_MAX) return fail("no shard has any slots");

@@ -63,6 +63,8 @@ TEST(Points, only_a_shard_with_slots_makes_a_point_inexact_by_its_silence) {
   EXPECT_FALSE(make_point(stale, stale)->is_exact());
   const Round empty{seen(100, {}), seen(5000, {{0, 3}})};
   EXPECT_TRUE(make_point(empty, empty)->is_exact());
+  const Round given_up{seen(100, {{0, 1}}), seen(5000, {{0, 3}}, {}, 2)};
+  EXPECT_FALSE(make_point(given_up, given_up)->is_exact());
 }
 
 TEST(Points, a_moving_slot_needs_later_offsets_of_all_primaries) {

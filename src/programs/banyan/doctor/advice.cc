@@ -73,8 +73,10 @@ void advise_on_memory(const Machine& machine, const Node& node, Advices& to) {
 
 void advise_on_descriptors(const Node& node, Advices& to) {
   const std::int64_t clients = number(node.settings, "maxclients");
-  if (!node.is_local || clients == 0 || clients >= node.clients_wanted) return;
   const std::int64_t files = node.clients_wanted + 64;
+  if (!node.is_local || clients == 0 || clients >= node.clients_wanted ||
+      std::cmp_greater_equal(node.process.files_max, files))
+    return;
   to.push_back(
       {fmt::format("Only {} clients can connect, not {}, because the server may open no more than "
                    "{} files.",
@@ -139,7 +141,8 @@ void advise_on_clients(const Node& node, Advices& to) {
 
 std::string Node::cli() const {
   if (!address.path.empty()) return "redis-cli -s " + address.path;
-  const std::string host = is_local ? "" : "-h " + address.host + " ";
+  const std::string host =
+      address.host == "127.0.0.1" || address.host == "localhost" ? "" : "-h " + address.host + " ";
   return fmt::format("redis-cli {}-p {}", host, address.port);
 }
 

@@ -63,7 +63,7 @@ class Examination {
     if (reported_.insert(problem).second) print(lines);
   }
   void report_unreachable(const Target& target, const Error& why);
-  void report_refusal(const Target& target, const Error& why);
+  void report_failure(const Target& target, const Error& why);
   void examine_server(const Target& target, RemoteServer& server, Node node);
   void examine_proxy(RemoteServer& proxy, const std::string& own_url);
   void examine_deployment(const operations::Survey& survey, operations::Companions companions = {});
@@ -120,14 +120,19 @@ void Examination::report_unreachable(const Target& target, const Error& why) {
   });
 }
 
-// The server runs, so the judge has the remedy. Should it answer by now, its error still counts.
-void Examination::report_refusal(const Target& target, const Error& why) {
+// If the server runs, the judge has the remedy. A full one may close the connection before its
+// reply has been read. Should it answer by now, an error that it gave still counts.
+void Examination::report_failure(const Target& target, const Error& why) {
+  const bool is_refusal = why.code() == Errc::custom;
+  if (operations::concerns_login(why.text()) || why.code() == Errc::timed_out)
+    return report_unreachable(target, why);
   const operations::Survey survey = survey_around(loop_, target.access, {});
   std::vector<Finding> findings = operations::judge(survey).findings;
   std::erase_if(findings, [](const Finding& its) { return its.code == "no_servers"; });
-  if (std::ranges::none_of(survey.nodes(),
-                           [](const auto& its) { return its.second.turns_clients_away(); }))
-    findings.push_back({Level::warn, "node_refuses", "", std::string(why.text())});
+  const bool is_explained = std::ranges::any_of(
+      survey.nodes(), [](const auto& its) { return its.second.turns_clients_away(); });
+  if (!is_explained && !is_refusal) return report_unreachable(target, why);
+  if (!is_explained) findings.push_back({Level::warn, "node_refuses", "", std::string(why.text())});
   report_findings(findings);
 }
 
@@ -141,10 +146,8 @@ void Examination::examine(const Target& target) {
       prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
   if (!info && waits_for_use) return;
   print(fmt::format("{}{}\n", server.name(), info ? ": " + summary(*info) : ""));
-  if (!info && info.error().code() == Errc::custom &&
-      !operations::concerns_login(info.error().text()))
-    return report_refusal(target, info.error());
-  if (!info) return report_unreachable(target, info.error());
+  if (!prepared) return report_unreachable(target, prepared.error());
+  if (!info) return report_failure(target, info.error());
   if (is_proxy(*info)) return examine_proxy(server, "");
   Node node{.address = target.access.address,
             .file = target.loaded.config_file,

@@ -63,10 +63,12 @@ std::vector<operations::Finding> ProxyReport::failures_in(const operations::Surv
   return all;
 }
 
-// DBSIZE goes to every primary, so it fails if the proxy cannot use one.
+// DBSIZE goes to every primary, so it fails if the proxy cannot use one. It comes after INFO,
+// because a new connection may then be unable to log in.
 ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::string& own_url) {
   ProxyReport report;
   const std::string name = proxy.name();
+  const Fields info = proxy.info().value_or(Fields());
   if (const Result<resp::Value> tried = proxy.ask({"DBSIZE"}); !tried) {
     const bool is_unknown = operations::concerns_login(tried.error().text());
     report.findings.push_back(
@@ -81,7 +83,6 @@ ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::
          {is_unknown ? "Put a password into REDISCLI_AUTH."
                      : "Its log names the server that it cannot use, and why."}});
   }
-  const Fields info = proxy.info().value_or(Fields());
   client::Deployment logins;
   logins.login.user = proxy.access().user;
   logins.login.password = proxy.access().password;
