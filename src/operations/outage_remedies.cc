@@ -83,6 +83,9 @@ Remedy shrink_voters(const Scene& scene, const Group& group) {
 
 Remedy order_sentinel(const Scene& scene, const Group& group, const std::string& sentinel) {
   const Watch& watch = scene.node(sentinel).report.watches.at(group.watched_as);
+  if (watch.primary.flags.contains("failover_in_progress"))
+    return {
+        fmt::format("The Sentinel {} is attempting a failover. Wait, and ask again.", sentinel)};
   const std::int64_t left = std::ssize(scene.sentinels_of(group));
   const bool lacks_majority = left * 2 <= std::ssize(watch.sentinels) + 1;
   // The failover comes first, so that the leases stay if it is refused.

@@ -37,7 +37,11 @@ def test_a_cluster_that_has_lost_most_of_its_primaries(nodes: Nodes):
         shop.expect("at the start", "")
         *lost, left = shop.primaries()
         on_all_primaries(shop, *[("SET", key, 1) for key in KEYS])
-        shop.wait_shown(lambda shown: shown["totals"]["keys"] == len(KEYS), "the keys are counted")
+
+        def is_charted():
+            history = shop.page.post("/api/history", range_s=300)
+            return (len(KEYS), 0) in zip(history["keys"][:-2], history["unserved_percent"])
+        wait_until(is_charted, "the keys are in the chart", 60, 0.25)
         wait_until(lambda: sum(shop.call(unit, "DBSIZE") for unit in shop.all) == 2 * len(KEYS),
                    "the replicas have them")
         kill(lost)
@@ -53,7 +57,8 @@ def test_a_cluster_that_has_lost_most_of_its_primaries(nodes: Nodes):
         shop.wait_shown(is_serving, "the cluster serves again")
         wait_until(lambda: "The outage is over, after " in shop.page.activity(), "that is an event")
         history = shop.page.post("/api/history", range_s=300)
-        during = [keys for keys, unserved in zip(history["keys"], history["unserved_percent"])
+        samples = list(zip(history["keys"], history["unserved_percent"]))
+        during = [keys for keys, unserved in samples[samples.index((len(KEYS), 0)):]
                   if unserved == 100]
         assert None in during and set(during) <= {None, len(KEYS)}, during
 
@@ -92,7 +97,7 @@ def test_a_group_that_has_lost_its_primary_and_most_sentinels(nodes: Nodes):
         shop.start()
         shop.expect("at the start", "")
         left = shop.replicas()[0]
-        lost = [unit for unit in (*shop.all, *shop.sentinels) if unit.machine != left.machine]
+        lost = [unit for unit in (*shop.sentinels, *shop.all) if unit.machine != left.machine]
         kill(lost)
         shown = shop.wait_shown(lambda shown: "no_primary" in codes_in(shown) and [
             shown["problems"][each["cause"]]["code"] for each in shown["incidents"]
