@@ -146,6 +146,20 @@ TEST(Remedies, do_not_move_a_primary_in_a_circle) {
   EXPECT_TRUE(risk->remedy.text().starts_with("Run at least three shards")) << risk->remedy.text();
 }
 
+TEST(Remedies, believe_a_replica_rather_than_the_gossip_about_it) {
+  Judged all("redis+cluster://10.0.0.1:6379");
+  const std::string list =
+      "a 10.0.0.1:6379@2 myself,master - 0 0 1 connected 0-16383\n"
+      "b 10.0.0.2:6379@2 slave a 0 0 1 connected\n";
+  all.map(server_on(1), list);
+  all.primary(server_on(1), {server_on(2)});
+  all.replica(server_on(2), server_on(1));
+  all.survey().on_report(server_on(2), {.settings = {{"cluster-replica-no-failover", "yes"}}}, 0);
+  all.map(server_on(1), list);
+  all.headline();
+  EXPECT_TRUE(all.has_problem("has cluster-replica-no-failover set")) << all.codes();
+}
+
 TEST(HeadlineOfCluster, says_how_many_slots_are_not_served) {
   const auto with = [](const std::string& fields, const Report& report) {
     Judged all("redis+cluster://10.0.0.1:6379");

@@ -9,6 +9,8 @@
 namespace banyan::operations {
 namespace {
 
+// Other nodes hear of this setting late, so their lists count only if its owner was not asked.
+constexpr Bytes kNoFailover = "cluster-replica-no-failover";
 constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
 constexpr UnixMs kForgetDeparted = 4'000;
@@ -276,7 +278,7 @@ void Survey::on_cluster_nodes(const std::string& from, const std::vector<Cluster
     node.id = each.id;
     node.host_name = each.host_name;
     node.is_called_down = each.has_failed;
-    node.has_no_failover = each.has_no_failover;
+    if (node.report.setting(kNoFailover).empty()) node.has_no_failover = each.has_no_failover;
     if (!each.slots.empty()) slots_[address] = each.slots;
     owned.insert(owned.end(), each.slots.begin(), each.slots.end());
     const auto primary = std::ranges::find(all, each.primary_id, &ClusterNode::id);
@@ -297,6 +299,8 @@ void Survey::on_report(const std::string& address, Report report, UnixMs now) {
         peer != nodes_.end() && peer->second.id == each.id && !each.is_self)
       node.links[each.address] = each.is_connected && !each.has_failed && !each.is_suspected;
   node.report = std::move(report);
+  if (const Bytes own = node.report.setting(kNoFailover); !own.empty())
+    node.has_no_failover = own == "yes";
   for (const auto& [group, watch] : node.report.watches) {
     if (!node.watches.contains(group)) continue;  // the group was forgotten meanwhile
     for (const Watched& each : watch.all())
