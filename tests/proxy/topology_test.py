@@ -34,7 +34,11 @@ def check_is_served(proxy: Node) -> None:
 
 
 def store_keys(proxy: Node) -> None:
+    """When this returns, both workers have found the servers."""
     proxy.call("MSET", *(word for key in KEYS for word in (key, key)))
+    with Client(proxy.port, timeout_s=30) as one, Client(proxy.port, timeout_s=30) as other:
+        for client in (one, other):
+            client.call("MGET", *KEYS)
 
 
 def test_the_node_of_the_url_may_leave_its_cluster(nodes: Nodes):
