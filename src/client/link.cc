@@ -1,7 +1,7 @@
 #include "client/link.h"
 
 #include "base/check.h"
-#include "base/number.h"
+#include "base/host_port.h"
 #include "resp/info_text.h"
 #include "resp/request_writer.h"
 #include "topology/slot_map.h"
@@ -232,13 +232,10 @@ void Link::end(const Error& cause) {
 }
 
 std::optional<Address> parse_endpoint(Bytes text, const Address& from) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == Bytes::npos) return std::nullopt;
-  const auto port = parse_unsigned(text.substr(colon + 1));
-  if (!port || *port == 0 || *port > UINT16_MAX) return std::nullopt;
-  const Bytes host = text.substr(0, colon);
-  return Address{.host = host.empty() ? from.host : std::string(host),
-                 .port = static_cast<std::uint16_t>(*port),
+  const auto parts = split_host_port(text);
+  if (!parts || parts->port == 0) return std::nullopt;
+  return Address{.host = parts->host.empty() ? from.host : std::string(parts->host),
+                 .port = parts->port,
                  .path = {}};
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 
+#include "base/host_port.h"
 #include "base/number.h"
 #include "config/words.h"
 
@@ -128,9 +129,8 @@ Result<> assign_voters(Settings& settings, Words words, LoadState*) {
   if (is_empty_list(words)) words = {};
   std::vector<std::string> voters;
   for (const std::string& word : words) {
-    const std::size_t colon = word.rfind(':');
-    const auto port = colon == std::string::npos ? std::nullopt : parse_int(word.substr(colon + 1));
-    if (colon == 0 || !port || *port < 1 || *port > 65535 || !is_address(word))
+    const auto parts = split_host_port(word);
+    if (!parts || parts->host.empty() || !parts->is_plain_port || !is_address(word))
       return fail("each voter must be given as host:port, such as 10.0.0.1:6379");
     if (std::ranges::find(voters, word) != voters.end()) return fail("a voter is listed twice");
     voters.push_back(word);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/host_port.h"
 #include "base/number.h"
 #include "resp/info_text.h"
 
@@ -213,14 +214,9 @@ std::string address_text(Bytes host, Bytes port) {
 }
 
 std::optional<Address> parse_address(Bytes text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == Bytes::npos || colon == 0) return std::nullopt;
-  const auto port = parse_unsigned(text.substr(colon + 1));
-  if (!port || *port > UINT16_MAX) return std::nullopt;
-  Bytes host = text.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  return Address{.host = std::string(host), .port = static_cast<std::uint16_t>(*port), .path = {}};
+  const auto parts = split_host_port(text);
+  if (!parts || parts->host.empty()) return std::nullopt;
+  return Address{.host = std::string(parts->bare_host()), .port = parts->port, .path = {}};
 }
 
 Facts read_info(Bytes text) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/host_port.h"
 #include "node/clients/worker.h"
 #include "protocols/replication/types.h"
 
@@ -22,11 +23,8 @@ bool refuses_long_form(const resp::Value& answer) {
 std::optional<replication::Address> VoterLinks::address_of(const std::string& voter) const {
   if (!quorum_mode::is_voter_name(voter)) return std::nullopt;
   if (quorum_mode::is_node_id(voter)) return find_node_ ? find_node_(voter) : std::nullopt;
-  const std::size_t colon = voter.rfind(':');
-  std::string host = voter.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return replication::Address{std::move(host),
-                              static_cast<int>(parse_int(voter.substr(colon + 1)).value_or(0))};
+  const HostPort parts = split_host_port(voter).value_or(HostPort());
+  return replication::Address{std::string(parts.bare_host()), parts.port};
 }
 
 VoterLinks::Link::Link(VoterLinks& links, std::string name, const replication::Address& address)

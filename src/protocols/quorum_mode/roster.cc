@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include "base/host_port.h"
 
 namespace banyan::quorum_mode {
 
@@ -39,10 +40,9 @@ bool is_node_id(Bytes name) {
 
 bool is_voter_name(Bytes name) {
   constexpr std::size_t kNameBytesMax = 300;
-  const std::size_t colon = name.rfind(':');
-  if (colon == Bytes::npos) return is_node_id(name);
-  const auto port = parse_int(name.substr(colon + 1));
-  return colon > 0 && port && *port >= 1 && *port <= 65535 && name.size() <= kNameBytesMax &&
+  const auto parts = split_host_port(name);
+  if (!parts) return is_node_id(name);
+  return !parts->host.empty() && parts->is_plain_port && name.size() <= kNameBytesMax &&
          std::ranges::all_of(name, [](char c) { return c > ' ' && c < 127; });
 }
 

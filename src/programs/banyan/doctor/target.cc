@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "base/number.h"
+#include "base/host_port.h"
 #include "base/password_file.h"
 #include "base/tls_options.h"
 
@@ -70,15 +70,12 @@ Result<Target> target_of(Files& files, const std::string& word) {
     target.access.address.path = word;
     return target;
   }
-  const std::size_t colon = word.rfind(':');
-  const Bytes port_word = colon == std::string::npos ? word : Bytes(word).substr(colon + 1);
-  const auto port = parse_int(port_word);
-  if (!port || *port < 1 || *port > 65535)
+  const auto parts = split_host_port(word, "127.0.0.1");
+  if (!parts || !parts->is_plain_port)
     return fail("'" + word +
                 "' is not a valid server: expected HOST:PORT, PORT, or a file that ends in .conf");
-  std::string host = colon == std::string::npos ? "127.0.0.1" : word.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  target.access.address = {.host = host, .port = static_cast<std::uint16_t>(*port), .path = {}};
+  target.access.address = {
+      .host = std::string(parts->bare_host()), .port = parts->port, .path = {}};
   return target;
 }
 
