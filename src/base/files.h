@@ -38,7 +38,7 @@ class Files {
   virtual Result<std::unique_ptr<File>> open_append(const std::string& path) = 0;
   // One that exists, to be read and written from its beginning.
   virtual Result<std::unique_ptr<File>> open_update(const std::string&) { return fail(Errc::io); }
-  // A lock: an error while another process holds what this gave it.
+  // Locks the file. Fails with ErrorKind::lock_is_held while another process has the lock.
   virtual Result<std::unique_ptr<File>> lock(const std::string& path) { return create(path); }
   virtual bool exists(const std::string& path) = 0;
   virtual Result<UnixMs> modified(const std::string&) { return fail(Errc::io); }  // last written

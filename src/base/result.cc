@@ -60,13 +60,26 @@ Canonical canonical(Errc code) {
 
 }  // namespace
 
-Error::Error(Errc code, std::string text) : code_(code), text_(new std::string(std::move(text))) {}
+struct Error::Details {
+  std::string text;
+  std::string subject;
+  ErrorKind kind;
+};
 
-void Error::DeleteText::operator()(const std::string* text) const { delete text; }
+Error::Error(Errc code, std::string text) : Error(code, std::move(text), {}) {}
 
-Error::Text Error::copy(const Text& text) { return Text(text ? new std::string(*text) : nullptr); }
+Error::Error(Errc code, std::string text, const ErrorFacts& facts)
+    : code_(code), text_(new Details{std::move(text), std::string(facts.subject), facts.kind}) {}
 
-std::string_view Error::text() const { return text_ ? *text_ : canonical(code_).text; }
+void Error::DeleteText::operator()(const Details* text) const { delete text; }
+
+Error::Text Error::copy(const Text& text) { return Text(text ? new Details(*text) : nullptr); }
+
+ErrorKind Error::kind() const { return text_ ? text_->kind : ErrorKind::unspecified; }
+
+std::string_view Error::subject() const { return text_ ? text_->subject : std::string_view(); }
+
+std::string_view Error::text() const { return text_ ? text_->text : canonical(code_).text; }
 
 std::string Error::reply_line() const {
   const Canonical c = canonical(code_);
@@ -86,7 +99,11 @@ Error Error::in(std::string_view prefix) && {
   std::string joined(prefix);
   joined += ": ";
   joined += text();
-  return Error(code_, std::move(joined));
+  return reworded(std::move(joined));
+}
+
+Error Error::reworded(std::string text) const {
+  return Error(code_, std::move(text), {kind(), subject()});
 }
 
 std::unexpected<Error> fail(std::string text) { return fail(Errc::err, std::move(text)); }
@@ -98,5 +115,9 @@ std::unexpected<Error> fail(Errc code, std::string text) {
 }
 
 std::unexpected<Error> fail(Errc code, const char* text) { return fail(code, std::string(text)); }
+
+std::unexpected<Error> fail(Errc code, std::string text, const ErrorFacts& facts) {
+  return std::unexpected<Error>(Error(code, std::move(text), facts));
+}
 
 }  // namespace banyan

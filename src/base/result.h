@@ -43,10 +43,25 @@ enum class Errc : std::uint8_t {
   timed_out,
 };
 
+// Tells errors with the same code apart, where a caller must act on the difference. No caller
+// searches the text for that, because rewording a message would then change the behaviour.
+enum class ErrorKind : std::uint8_t {
+  unspecified,
+  foreign_data,    // Errc::corrupt: a snapshot has a type or a record that Banyan lacks
+  wrong_checksum,  // Errc::corrupt: the checksum at the end of a snapshot does not match
+  lock_is_held,    // Errc::io: another process has locked the file
+};
+
+struct ErrorFacts {
+  ErrorKind kind = ErrorKind::unspecified;
+  std::string_view subject = {};  // the name of the file or object that is at fault
+};
+
 class Error {
  public:
   Error(Errc code) : code_(code) {}  // NOLINT(google-explicit-constructor): a code is an error
   [[gnu::cold]] Error(Errc code, std::string text);
+  [[gnu::cold]] Error(Errc code, std::string text, const ErrorFacts& facts);
   Error(const Error& other) : code_(other.code_), text_(copy(other.text_)) {}
   Error(Error&&) noexcept = default;
   Error& operator=(const Error& other) {
@@ -58,6 +73,8 @@ class Error {
   ~Error() = default;
 
   Errc code() const { return code_; }
+  ErrorKind kind() const;
+  std::string_view subject() const;
   // The given text, or the canonical text of the code.
   std::string_view text() const;
   // "WRONGTYPE Operation against ...", "ERR syntax error": never with CR or LF inside.
@@ -66,14 +83,17 @@ class Error {
   std::string describe() const;
   // The same error with `prefix + ": "` before its text.
   Error in(std::string_view prefix) &&;
+  // The same error with another text.
+  Error reworded(std::string text) const;
 
  private:
   // Texts are made and freed out of line. Otherwise each of the thousands of places that pass an
   // error on would get a copy of that code, for the compiler to optimise.
+  struct Details;
   struct DeleteText {
-    [[gnu::cold]] void operator()(const std::string* text) const;
+    [[gnu::cold]] void operator()(const Details* text) const;
   };
-  using Text = std::unique_ptr<const std::string, DeleteText>;
+  using Text = std::unique_ptr<const Details, DeleteText>;
   static Text copy(const Text& text);
 
   Errc code_;
@@ -87,6 +107,7 @@ static_assert(sizeof(Error) == 16);
 inline std::unexpected<Error> fail(Errc code) { return std::unexpected<Error>(Error(code)); }
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string text);
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, const char* text);
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string text, const ErrorFacts& facts);
 
 template <class T = void>
 class [[nodiscard]] Result : public std::expected<T, Error> {

@@ -201,7 +201,8 @@ Result<std::unique_ptr<File>> KernelFiles::lock(const std::string& path) {
   if (!descriptor.is_open()) return io_error("lock", path, errno);
   // Not every file system has locks.
   if (::flock(descriptor.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-    return io_error("lock", path, errno);
+    return fail(Errc::io, io_error("lock", path, errno).error().describe(),
+                {ErrorKind::lock_is_held});
   return std::make_unique<KernelFile>(std::move(descriptor), path);
 }
 

@@ -17,10 +17,6 @@ std::optional<std::string> foreign_type(RdbType type, Bytes payload) {
   return module_name(*id);
 }
 
-bool is_about_foreign_data(const Error& error) {
-  return error.text().contains("Banyan cannot load");
-}
-
 bool ForeignKeys::note(std::uint64_t database, const RdbKey& key) {
   const std::optional<std::string> type = foreign_type(key.type, key.payload);
   if (!type) return false;
@@ -40,10 +36,12 @@ Result<> ForeignKeys::verdict() const {
   std::string text;
   for (const auto& [type, keys] : keys_by_type_)
     text += fmt::format("{}{} for {}", text.empty() ? "" : "; ", type, keys);
-  return fail(Errc::corrupt, fmt::format("The snapshot contains {}data that Banyan cannot load: "
-                                         "{}{}. Delete these keys on the source server",
-                                         text.contains("module type") ? "module " : "", text,
-                                         has_enough() ? ", and perhaps more" : ""));
+  return fail(Errc::corrupt,
+              fmt::format("The snapshot contains {}data that Banyan cannot load: "
+                          "{}{}. Delete these keys on the source server",
+                          text.contains("module type") ? "module " : "", text,
+                          has_enough() ? ", and perhaps more" : ""),
+              {ErrorKind::foreign_data});
 }
 
 }  // namespace banyan::persist

@@ -17,10 +17,6 @@ namespace banyan::persist {
 // The name that TYPE gives such a value on its own server; nullopt for a type that Banyan has.
 std::optional<std::string> foreign_type(RdbType type, Bytes payload);
 
-// Returns whether a snapshot was refused for a type or a record that Banyan lacks. All such errors
-// say that "Banyan cannot load" it.
-bool is_about_foreign_data(const Error& error);
-
 class ForeignKeys {
  public:
   // True if the key is foreign.

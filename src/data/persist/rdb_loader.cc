@@ -30,7 +30,8 @@ Result<> RdbSink::on_module(Bytes name) {
       Errc::corrupt,
       fmt::format(
           "The snapshot contains auxiliary data of the module '{}', which Banyan cannot load",
-          name));
+          name),
+      {ErrorKind::foreign_data});
 }
 
 Result<RdbLoader::Progress> RdbLoader::feed(Bytes piece) {
@@ -127,14 +128,15 @@ Result<> RdbLoader::verify(std::uint64_t checksum) const {
       Errc::corrupt,
       fmt::format(
           "RDB CRC error: the data have the checksum {:x}, but the file records {:x} (at byte {})",
-          crc_, checksum, parser_.offset()));
+          crc_, checksum, parser_.offset()),
+      {ErrorKind::wrong_checksum});
 }
 
 // What a sink refuses, it refuses without knowing where that is.
 Result<> RdbLoader::located(Result<> answer) const {
   if (answer || answer.error().code() != Errc::corrupt) return answer;
-  return fail(Errc::corrupt,
-              fmt::format("{} (at byte {})", answer.error().text(), parser_.offset()));
+  return std::unexpected(answer.error().reworded(
+      fmt::format("{} (at byte {})", answer.error().text(), parser_.offset())));
 }
 
 Result<> RdbLoader::deliver(const RdbItem& item) {

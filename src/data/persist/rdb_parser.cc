@@ -55,8 +55,8 @@ std::string newer_version_warning(int version) {
       version, known_rdb_version(version));
 }
 
-std::unexpected<Error> RdbParser::corrupt(Bytes what) const {
-  return fail(Errc::corrupt, fmt::format("{} (at byte {})", what, offset_));
+std::unexpected<Error> RdbParser::corrupt(Bytes what, ErrorKind kind) const {
+  return fail(Errc::corrupt, fmt::format("{} (at byte {})", what, offset_), {kind});
 }
 
 Result<const RdbItem*> RdbParser::next(Bytes& input) {
@@ -145,7 +145,8 @@ std::unexpected<Error> RdbParser::refuse_record(Bytes input) {
   }
   return corrupt(
       fmt::format("The snapshot has the RDB version {} and contains {}, which Banyan cannot load",
-                  version_, record));
+                  version_, record),
+      ErrorKind::foreign_data);
 }
 
 Result<> RdbParser::start_item(Bytes input) {
@@ -154,7 +155,8 @@ Result<> RdbParser::start_item(Bytes input) {
     if (version_ <= kRdbVersionOfValkey) return refuse_record(input);
     return corrupt(
         "The snapshot contains commands among its keys (opcode 242), which Banyan cannot load. "
-        "Use a snapshot that Valkey has saved with BGSAVE");
+        "Use a snapshot that Valkey has saved with BGSAVE",
+        ErrorKind::foreign_data);
   }
   if (!is_opcode(first)) {
     const RdbType type = type_of_byte(first, version_);
@@ -164,7 +166,8 @@ Result<> RdbParser::start_item(Bytes input) {
     scanner_.start(1, "s", *shape);
   } else if (RdbOpcode{first} == RdbOpcode::slot_import && version_ < kRdbVersionOfValkey) {
     return corrupt(
-        "opcode 243 (data that a module keeps about a key) is a record that Banyan cannot load");
+        "opcode 243 (data that a module keeps about a key) is a record that Banyan cannot load",
+        ErrorKind::foreign_data);
   } else if (RdbOpcode{first} == RdbOpcode::function_pre_ga) {
     return corrupt("functions in the format of a pre-release version of Redis are not supported");
   } else {

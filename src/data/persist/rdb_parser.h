@@ -83,7 +83,7 @@ class RdbParser {
   Result<bool> decode(Bytes item);
   Result<> decode_meta(RdbReader& reader, RdbOpcode opcode);
   Result<> decode_key(RdbReader& reader, RdbType type);
-  std::unexpected<Error> corrupt(Bytes what) const;
+  std::unexpected<Error> corrupt(Bytes what, ErrorKind kind = ErrorKind::unspecified) const;
 
   int version_ = 0;
   bool at_end_ = false;

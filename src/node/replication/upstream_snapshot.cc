@@ -38,7 +38,7 @@ void Upstream::receive_snapshot(Bytes& input) {
     if (part.empty() || !load_error_.empty()) continue;
     if (const auto fed = incoming_->receive(part); !fed) {
       load_error_ = fed.error().describe();
-      has_met_foreign_data_ = persist::is_about_foreign_data(fed.error());
+      has_met_foreign_data_ = fed.error().kind() == ErrorKind::foreign_data;
       has_outgrown_room_ |= incoming_->has_outgrown_room();
     }
   }

@@ -3,8 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
 #include "base/number.h"
 #include "node/clients/worker.h"
@@ -45,7 +43,7 @@ std::optional<std::int64_t> port_in(Files& files, const std::string& lock) {
 }
 
 bool is_refused(const Result<std::unique_ptr<File>>& locked) {
-  return !locked && locked.error().describe().contains(std::strerror(EWOULDBLOCK));
+  return !locked && locked.error().kind() == ErrorKind::lock_is_held;
 }
 
 Result<> lock_conflict(const std::string& lock) {

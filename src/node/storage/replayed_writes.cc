@@ -25,6 +25,8 @@ bool may_leave_out(const config::Replication& settings, const commands::CommandS
   return !is_not_understood(error);
 }
 
+// Redis gives all these replies the code ERR. Their wording is part of the protocol, which the
+// transcripts compare with Redis.
 bool is_not_understood(const Error& error) {
   const std::string line = error.reply_line();
   return error.code() == Errc::corrupt || line.contains("syntax error") ||

@@ -163,10 +163,9 @@ Result<> explain_refusal(const Repository& repository, const CommandLine& told, 
   Result<Catalog> catalog = read_catalog(repository.destination);
   if (!catalog) return std::unexpected(why);
   if (why.code() == Errc::err) TRY_DO(make_plan(repository, *catalog, told.until));
-  for (const SegmentEntry& entry : catalog->segments)
-    if (why.text().contains(entry.object.name)) catalog->damaged_segments.insert(entry.object.name);
-  std::erase_if(catalog->base_sizes,
-                [&](const auto& each) { return why.text().contains(each.first); });
+  // The object that is at fault is a segment or a snapshot.
+  catalog->damaged_segments.emplace(why.subject());
+  catalog->base_sizes.erase(std::string(why.subject()));
   UnixMs latest = 0;
   for (const TimeRange& range : catalog->ranges())
     if (!told.until || range.to < *told.until)

@@ -93,7 +93,7 @@ Result<> RdbCheck::on_key(const persist::RdbKey& key) {
 
 void RdbCheck::complain(const Error& error) {
   const bool is_short = error.code() == Errc::need_more && !type_;
-  const bool is_sum = error.text().starts_with("RDB CRC error");
+  const bool is_sum = error.kind() == ErrorKind::wrong_checksum;
   console_.say("--- RDB ERROR DETECTED ---");
   console_.say("[offset {}] {}", end(),
                is_short ? "Unexpected EOF reading RDB file" : error.describe());

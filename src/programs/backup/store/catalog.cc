@@ -46,12 +46,6 @@ std::unexpected<Error> missing_segments(std::uint64_t first, std::uint64_t last)
               fmt::format("log/{:012}-* to log/{:012}-* are missing", first, last));
 }
 
-// Gives the error of a parser the name of the object.
-std::unexpected<Error> in_object(const std::string& name, Error error) {
-  if (error.code() == Errc::corrupt) return damaged(name, error.text());
-  return std::unexpected(std::move(error).in(name));
-}
-
 void add_descriptions(const std::vector<StoredObject>& objects, Catalog& catalog) {
   for (const StoredObject& object : objects) {
     const UnixMs id = id_in(object.name);

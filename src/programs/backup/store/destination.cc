@@ -8,11 +8,16 @@
 namespace banyan::backup {
 
 std::unexpected<Error> missing(Bytes name) {
-  return fail(Errc::no_such_key, fmt::format("{} is missing", name));
+  return fail(Errc::no_such_key, fmt::format("{} is missing", name), {.subject = name});
 }
 
 std::unexpected<Error> damaged(Bytes name, Bytes why) {
-  return fail(Errc::corrupt, fmt::format("{} is damaged: {}", name, why));
+  return fail(Errc::corrupt, fmt::format("{} is damaged: {}", name, why), {.subject = name});
+}
+
+std::unexpected<Error> in_object(Bytes name, const Error& error) {
+  if (error.code() == Errc::corrupt) return damaged(name, error.text());
+  return fail(error.code(), fmt::format("{}: {}", name, error.text()), {.subject = name});
 }
 
 Result<std::string> read_small(Destination& destination, const std::string& name) {

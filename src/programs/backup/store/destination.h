@@ -79,7 +79,9 @@ inline bool is_damage(const Error& error) {
 inline bool is_outage(const Error& error) {
   return error.code() == Errc::timed_out || error.code() == Errc::closed;
 }
+// These errors have the name of the object as their subject.
 std::unexpected<Error> missing(Bytes name);
 std::unexpected<Error> damaged(Bytes name, Bytes why);
+std::unexpected<Error> in_object(Bytes name, const Error& error);
 
 }  // namespace banyan::backup

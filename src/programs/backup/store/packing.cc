@@ -60,8 +60,7 @@ Unpacker::~Unpacker() { ZSTD_freeDCtx(zstd_); }
 
 Result<> Unpacker::named(Result<> result) const {
   if (result || has_callback_failed_) return result;
-  if (result.error().code() == Errc::corrupt) return damaged(name_, result.error().text());
-  return std::unexpected(std::move(result).error().in(name_));
+  return in_object(name_, result.error());
 }
 
 Result<> Unpacker::decompress(Bytes bytes) {
