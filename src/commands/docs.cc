@@ -17,7 +17,8 @@ constexpr std::string_view kIntroduction =
 This page is generated from the command tables. In a syntax line, [] encloses an optional part,
 | separates alternatives, <> groups alternatives or arguments, and ... marks a repeatable part.
 
-Banyan has all commands of Redis 7.2, with all their options. The following only return an error:
+Banyan has the commands of Redis 8.8 and Valkey 9.1, with the exceptions that the page on
+[compatibility](compatibility.md) lists. The following only return an error:
 
 | Refused | Reason |
 |---|---|

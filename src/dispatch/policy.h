@@ -84,8 +84,8 @@ struct Policy {
   std::vector<Home> other_homes = {};
   bool site_lags = false;  // another site exceeds active-max-lag
   SiteWait site_wait = {};
-  // When this node, as a replica, last disconnected all its clients, as Sentinels make it do after
-  // a failover. See is_misdirected() in admission.h.
+  // After a failover, Sentinels tell a replica to disconnect all its clients. This is the time at
+  // which that last happened here. is_misdirected() in admission.h explains its use.
   Instant dismissed_clients_at = Instant::max();
 
   bool restricted = false;

@@ -28,14 +28,15 @@ bool grants_less(const std::vector<std::string>& present, const std::vector<std:
   return std::ranges::any_of(wanted, is_lacking) || std::ranges::any_of(present, is_added_ban);
 }
 
-// A line of ACL LIST ends with them, as in " role=reader,writer".
+// Returns the roles of a user, which end its line in ACL LIST, as in " role=reader,writer".
 std::vector<std::string> roles_in(Bytes line) {
   constexpr Bytes kPrefix = "role=";
   const Bytes last = line.substr(line.rfind(' ') + 1);
   return words_in(last.starts_with(kPrefix) ? last.substr(kPrefix.size()) : Bytes());
 }
 
-// The bound of a replica applies as soon as it is promoted.
+// A promoted replica uses its own primary-max-lag, so a failover changes the bound if the two
+// differ.
 void compare_lag_bounds(const Scene& scene, const std::string& address, const Node& replica,
                         const Node& primary, Findings& to) {
   const std::int64_t wanted = primary.facts.lag_bound_ms;
@@ -59,7 +60,8 @@ bool is_successor(const Node& node, const Group& group) {
          facts.copy_error.empty() && !is_indirect && why_never_promoted(node).empty();
 }
 
-// Each product prints rules in its own way, so between products only logins are compared.
+// Banyan, Redis and Valkey print the same ACL rules differently. If the two nodes run different
+// products, we therefore compare only the logins of their users, and not their rights.
 std::vector<std::string> users_lacking(const Node& replica, const Node& primary) {
   std::vector<std::string> names;
   if (replica.report.users.empty()) return names;

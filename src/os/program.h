@@ -15,9 +15,9 @@
 namespace banyan::os {
 
 bool is_executable(const std::string& path);
-// Returns the absolute path by which this program was started. Unlike the path of its file, it
-// still contains any symbolic links, and so names another release when one of them is switched.
-// Call it at the start: if that path leads to another file already, the result is the file's path.
+// Returns the absolute path by which this program was started, without resolving symbolic links.
+// When an upgrade switches such a link, the same path therefore starts the new release. Call this
+// at the start: if a link has been switched already, it returns the path of the running file.
 std::string invoked_path();
 // A descriptor that a program gets, and the variable of its environment that holds its number
 // there.

@@ -189,7 +189,8 @@ void Succession::end(Duration drain) {
   begin_drain(proxy_.main_worker(), deadline, [this, deadline] { close_clients_by(deadline); });
 }
 
-// The remaining clients leave as they would for a successor, but their connections are closed.
+// Stops the proxy when its clients have left, or at the deadline. Any remaining clients go through
+// the steps of a handover, but there is no successor to take them, so their connections are closed.
 void Succession::close_clients_by(Instant deadline) {
   count_leaving_clients(proxy_.main_worker(), [this, deadline](std::size_t count) {
     Loop& loop = env_.main_loop();

@@ -63,7 +63,8 @@ class KeyHistory {
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Call this before take() of an expiry. Returns true if its data were renewed in time.
   bool is_renewed(const Edit& expiry, const Author& by, UnixMs now) const;
-  // An expiry that holds its value, and that no revival has answered.
+  // The value that a key had when it expired at one site. It is kept in case another site has
+  // renewed the key in time, and no site has brought it back so far.
   struct Dropped {
     Author by;
     UnixMs deadline;

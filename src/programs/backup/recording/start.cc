@@ -9,7 +9,8 @@
 namespace banyan::backup {
 namespace {
 
-// Whether this address may have led the last writer to another server than it leads us to.
+// Returns true if the address is local and the last backup was taken on another machine, where the
+// same address named another server.
 bool is_ambiguous(const Address& address, const Applicant& source) {
   return source.machine.differs_from(source.last_machine) && is_local(address);
 }
@@ -30,7 +31,8 @@ bool share_an_address(const std::string& url, const Applicant& source) {
          });
 }
 
-// The log has later IDs than the description, but it can be read only with a secret key.
+// Returns the replication IDs that the destination has recorded. After a failover, only the log has
+// the current ones, and we can read an encrypted log only if we have a secret key.
 std::set<std::string> recorded_ids(const Repository& repository, const Catalog& catalog) {
   std::set<std::string> ids;
   for (const Base& base : catalog.backups.back().bases)
@@ -63,7 +65,8 @@ Result<bool> is_known_source(const Repository& repository, const Catalog& catalo
   return outcome;
 }
 
-// One mistyped port must not make retention remove the backups of the intended source.
+// Refuses a source other than the one whose backups the destination holds. Otherwise, a mistyped
+// port would add backups of the wrong server, and retention would remove those of the right one.
 Result<> check_source(const Repository& repository, const Catalog& catalog,
                       const Applicant& source) {
   if (source.is_new_source) return {};
@@ -156,7 +159,8 @@ Result<Start> find_start(const Repository& repository, Catalog& catalog, const A
   Start start{.segment = catalog.last_segment() + 1};
   if (source.continues_log && !catalog.segments.empty())
     if (const Result<> resumed = resume_log(repository, catalog, source, start); !resumed) {
-      // With a wrong key file, the new backups could replace those that the right one opens.
+      // We do not start anew with a key that cannot open the existing backups. The key file may be
+      // the wrong one, and retention would then remove the backups that the right one opens.
       if (is_outage(resumed.error()) || resumed.error().code() == Errc::no_auth)
         return std::unexpected(resumed.error());
       repository.console.say("the log cannot be continued, so a new backup begins: " +

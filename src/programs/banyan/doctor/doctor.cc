@@ -120,8 +120,9 @@ void Examination::report_unreachable(const Target& target, const Error& why) {
   });
 }
 
-// If the server runs, the judge has the remedy. A full one may close the connection before its
-// reply has been read. Should it answer by now, an error that it gave still counts.
+// Reports why a server has not answered INFO. A server that has reached maxclients may close the
+// connection before we have read its error, so we survey it before we call it unreachable. If it
+// has refused INFO but answers the survey, we still report that refusal.
 void Examination::report_failure(const Target& target, const Error& why) {
   const bool is_refusal = why.code() == Errc::custom;
   if (operations::concerns_login(why.text()) || why.code() == Errc::timed_out)

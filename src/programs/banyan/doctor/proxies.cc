@@ -12,7 +12,8 @@ namespace {
 
 using operations::Level;
 
-// A proxy of an earlier version tells only the first server of each group.
+// Returns the URLs of the servers behind a proxy. The INFO of an earlier version has no URLs, and
+// names only the first server of each group.
 std::vector<std::string> urls_in(const Fields& info) {
   std::vector<std::string> urls;
   for (const auto& [name, value] : info)
@@ -24,7 +25,8 @@ std::vector<std::string> urls_in(const Fields& info) {
   return urls;
 }
 
-// The map of sharded groups also has those that were added after the proxy had started.
+// Returns the URLs of the groups in the slot map. Unlike the proxy's own list, the map includes the
+// groups that were added after the proxy had started.
 std::vector<std::string> urls_in_map(Loop& loop, const client::Deployment& first) {
   const operations::Survey survey = survey_of(loop, first);
   std::vector<std::string> urls;
@@ -63,8 +65,9 @@ std::vector<operations::Finding> ProxyReport::failures_in(const operations::Surv
   return all;
 }
 
-// DBSIZE goes to every primary, so it fails if the proxy cannot use one. It comes after INFO,
-// because a new connection may then be unable to log in.
+// The proxy sends DBSIZE to every primary, so that command fails if any primary is unusable. We ask
+// for INFO first, because a failed DBSIZE may cost us the connection, and a proxy that has lost its
+// servers may be unable to check a new login.
 ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::string& own_url) {
   ProxyReport report;
   const std::string name = proxy.name();
@@ -108,8 +111,8 @@ ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::
   return report;
 }
 
-// A proxy that passes logins on accepts the one that it has for the Sentinels, if they share their
-// users with the servers.
+// A proxy may let its servers check the logins of clients. If the servers have the same users as
+// the Sentinels, we can therefore log in with the Sentinels' login from the proxy's URL.
 Access access_to_proxy(Files& files, const std::string& listener, const std::string& url) {
   Access access = target_of(files, listener).value_or(Target()).access;
   if (access.address.host == "0.0.0.0") access.address.host = "127.0.0.1";

@@ -8,8 +8,9 @@
 
 namespace banyan::active {
 
-// Returns true if we have deleted their data, or have given them the deadline that our first expiry
-// names, and nothing shows that they have set a later one meanwhile.
+// Returns true if the first expiry at this site also ends the key in the other site's copy. That is
+// the case if this site had deleted the key before, or had itself set the deadline that expired,
+// and nothing shows that the other site has set a later deadline meanwhile.
 bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry);
 // Removes those of our expiries that they have outlived, so that our earlier writes count too.
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now);
