@@ -15,7 +15,7 @@ CLANG_FORMAT = "clang-format-16"
 
 
 def cpp_files() -> list:
-    folders = ("src", "sim", "fuzz", "bench", "tests", "tools")
+    folders = ("src", "sim", "fuzz", "bench", "tests", "tools", "examples")
     return tracked_files(*[f"{folder}/*{suffix}" for folder in folders for suffix in (".cc", ".h")])
 
 

@@ -172,7 +172,7 @@ def cpp_files(names: list[str]) -> list[Path]:
 
 
 def flake8() -> bool:
-    return run(["flake8", "dev", "bench", "sim", "tests", "tools"], quiet=True) == 0
+    return run(["flake8", "dev", "bench", "examples", "sim", "tests", "tools"], quiet=True) == 0
 
 
 def mypy() -> bool:

@@ -26,6 +26,7 @@ SANITIZER_OPTIONS = {
 }
 # What the tests with whole programs start. `banyan-installed` is all that users get.
 PROGRAMS = ["banyan-installed", "banyan-history", "banyan-places", "banyan-client-driver",
+            "banyan-filtered-cache",
             "banyan-voting-model", pages.RENDERER]
 DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has them
 SHARES = 20  # a short run takes one of so many parts of the seeds

@@ -31,7 +31,8 @@ DATA = {"docs/proxy/applications.md": {"proxy"}, "tests/guides/": {"guides"},
         "web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
         "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},
-        "docs/availability/promises.md": {"chaos"}, "examples/": {"deploy", "programs"}}
+        "docs/availability/promises.md": {"chaos"}, "examples/": {"deploy", "programs"},
+        "examples/clients/": {"guides"}}
 
 
 @dataclass
