@@ -145,7 +145,8 @@ def main() -> int:
     root = arguments.parse_args().root.resolve()
     commands = dev_commands(root) if (root / "dev").exists() else set()
     tests = tests_of(root)
-    pages = [root / "README.md", *sorted((root / "docs").rglob("*.md"))]
+    pages = [*sorted(root.glob("*.md")), root / "examples/README.md",
+             *sorted((root / "docs").rglob("*.md"))]
     errors = check_map(root) + check_machine_words(root)
     for page in pages:
         if page.exists():

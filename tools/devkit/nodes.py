@@ -14,6 +14,8 @@ from lib.ports import is_free
 
 VAR = Path(os.environ.get("BANYAN_VAR", ROOT / "var"))
 SERVER = ROOT / "build/release/bin/banyan-server"
+# The manual leaves this unset, so that a lost machine is detected quickly. Here no machine can be
+# lost, and a short time lets you see the failover of a process that you have suspended.
 DOWN_AFTER_MS = 2000
 PORT_MAX = 65535 - SENTINELS_ABOVE - 3
 
