@@ -32,8 +32,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow
     -Wno-stringop-overread)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND NOT BANYAN_SANITIZE)
-    # Words are copied as words: one read of 16 bytes that were just written as two times 8 waits
-    # until both are in the cache (docs/decisions/0015).
+    # These options make gcc copy small structures 8 bytes at a time. A read of 16 bytes that were
+    # just written in two halves stalls until both are in the cache. Structures with padding still
+    # stall; `perf annotate` shows that as an expensive load shortly after the stores.
     add_compile_options(-mtune-ctrl=^sse_unaligned_load_optimal -fno-tree-slp-vectorize)
   endif()
 endif()

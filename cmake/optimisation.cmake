@@ -1,5 +1,5 @@
 # How much work the compiler spends on each folder.
-# docs/decisions/0018-files-of-a-folder-are-compiled-together.md has the measurements.
+# docs/decisions/0018-files-of-a-folder-are-compiled-together.md has the reasons.
 
 # Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
 set(cold_folders config options http curl protocols/sentinel protocols/migration protocols/storage

@@ -1,5 +1,9 @@
 // WorkerScheduler: schedules the workers of a simulated node with several workers.
 //
+// Each worker is a fiber, because real threads would need two context switches at every lock. The
+// simulation cannot find races between two yield points, or the effects of weak memory ordering.
+// The thread sanitizer looks for data races.
+//
 // Vocabulary   A *step* is one callback of a worker's loop: one event of the world. At a yield
 //              point (base/yield_point.h) in the middle of a step, the worker may give way: the
 //              rest of its step becomes another event, and other workers, nodes and clients run in

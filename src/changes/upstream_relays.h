@@ -1,5 +1,9 @@
 // Recognizes the changes that come from a relay's own target.
 //
+// Relays have ids of their own because replication ids change with each restart and failover. A
+// relay that finds itself in a circle stops without exiting. Otherwise a supervisor would restart
+// it, and the two relays would overwrite each other's targets in turn.
+//
 // After a failback, the stream of a source contains what another relay has brought there from the
 // target. The target has these changes already, so the stored position is void. To make this
 // visible, each relay notes in its progress which relays have written to its source.

@@ -1,5 +1,8 @@
 // Delivery: waits until one site has received the writes that other sites have made so far.
 //
+// It waits for an offset and not for single keys, because looking up a key in a site's journal
+// stops all workers of that server.
+//
 // A command that runs at the home of one of its keys may have keys that are written elsewhere. It
 // would overtake the writes to them that are still on their way, and later commands would overtake
 // its own writes to them.

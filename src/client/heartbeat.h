@@ -1,6 +1,9 @@
 // Heartbeat: notices servers that stop answering without closing their connections, as a frozen
 // process or a machine without power does.
 //
+// TCP keepalive cannot detect a frozen process, whose kernel goes on answering. Silence never
+// decides a failover, so a false alarm costs only a connection and a few requests.
+//
 // How it works  A server whose shared connection is idle gets a PING twice a second. If a reply on
 //               that connection has been outstanding for 200 ms, the server is *probed* with a PING
 //               over another connection, because it may merely be delaying one command.

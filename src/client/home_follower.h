@@ -1,5 +1,8 @@
 // HomeFollower: finds the site that is to run a command, in a deployment of active sites.
 //
+// The servers do not forward such commands, because they would need much of the proxy to do so.
+// They refuse a write at the wrong site, so outdated homes cannot cause a lock to be granted twice.
+//
 // Vocabulary   The first origin is the *local* site. The *home* of a key is the only site that may
 //              write it.
 // How it works The local primary is asked for the homes once a second, and whenever a site refuses

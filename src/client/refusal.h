@@ -1,6 +1,10 @@
 // Refusals: the errors by which a server reports that a command has not run, but can run on another
 // server or on the same server later.
 //
+// After an attempt that may have run, only listed errors are passed on, and all others become
+// UNCERTAIN. A list of forbidden errors would make each new refusal of a server a way to lose a
+// job.
+//
 // Threads   A pure function.
 #pragma once
 

@@ -1,6 +1,10 @@
 // Losses: what the steps would make servers evict, refuse or forget. The core takes such a step
 // only if the description allows eviction.
 //
+// The sizes of slots are estimated from samples, because CLUSTER SLOT-STATS needs a setting that a
+// dry run must not change. Memory that the samples do not explain counts against every target, so a
+// missed key causes a question and not a loss.
+//
 // Invariants   A loss follows from the bytes that a server holds or will receive. A server that is
 //              full already has none, unless a step leaves it less room.
 // Threads      None. measure_moves() waits for the members.

@@ -1,5 +1,8 @@
 // The servers and Sentinels of a deployment, and their places on plain machines.
 //
+// The placement of the servers is recorded, because no formula can keep the places for both two and
+// three copies and also turn one into the other only by adding servers.
+//
 // Vocabulary   A *member* is a server or a Sentinel. It is *wanted* if the description has it. The
 //              other members are *leavers*, which an earlier description had.
 // Threads      None; values.

@@ -1,5 +1,8 @@
 // MemoryLimit: the settings that decide when a server evicts keys.
 //
+// Only a step of the core tightens the limit. The file of a restarting server keeps the previous
+// limit, because the data have not been measured at that time.
+//
 // Threads   None; a value.
 #pragma once
 

@@ -2,6 +2,10 @@
 // step for all of them before the next, so that the waiting overlaps. (The store's functions say
 // what the steps are. In a database that SELECT has yet to choose the wrong things are fetched; no
 // harm is done.)
+//
+// The steps run after parsing, because prefetches that are interleaved with parsing cost more than
+// they save. The blocks of large collections are loaded instead of prefetched, since a processor
+// may drop a prefetch whose page is not in the TLB. For keys, prefetches are the faster way.
 #include <algorithm>
 
 #include "base/touch.h"

@@ -1,6 +1,9 @@
 // MemoryAllowance: how many bytes a worker may still take before it must ask whether memory is full
 // (`maxmemory`). MemoryLimit: what it asks.
 //
+// The allowance is compared with jemalloc's counters for the thread. The allocator's total is too
+// slow to read for each write, and reading it on a timer would let writes exceed the limit by far.
+//
 // Cost      Without a limit one predictable branch a command; with one, two loads more.
 // Threads   An allowance: the worker's own. limit(): alone on the node.
 #pragma once

@@ -1,3 +1,6 @@
+// Only blocking writes get receipts, because a receipt for every write would double the replication
+// stream. The proxy cannot use BLMOVE to a list of its own instead, since job queues wait for
+// several keys and BLMOVE has only one source.
 #include "dispatch/receipts.h"
 
 #include "base/check.h"

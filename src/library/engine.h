@@ -1,5 +1,7 @@
 // Engine: the connections of a Client, and the threads that take turns in serving them.
 //
+// A waiting caller never spins, because that would keep the leader or a local server from running.
+//
 // Vocabulary   A *waiter* is a thread that waits for an event. The waiter that *leads* runs the
 //              event loop for all of them. The others sleep until they are served or become the
 //              leader.

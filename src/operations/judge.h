@@ -2,6 +2,11 @@
 // after the next failure, and what is wrong. The dashboard, `banyan doctor`, `banyan deploy` and
 // the operator all print its findings. docs/operation/findings.md lists their codes.
 //
+// The programs share one judge so that they cannot contradict each other. It does not predict who
+// wins an election: every replica that can be promoted must be able to serve, and every Sentinel
+// that can be elected must reach it. It may therefore call a machine critical whose loss would have
+// been survived by luck.
+//
 // Vocabulary   A machine or a zone is *critical* unless there is evidence that, after its loss,
 //              every group would have a primary that accepts writes, and a proxy would be left.
 // Invariants   A node counts only if it has answered, and a link only if its owner reports that it

@@ -1,3 +1,6 @@
+// A reply refers to a large stored string instead of copying it, so that slow readers do not each
+// hold a copy. The kernel still copies the bytes: vmsplice() does not report when it has finished
+// with a page, and MSG_ZEROCOPY does not work with TLS.
 #include "resp/output.h"
 
 #include <algorithm>

@@ -1,4 +1,8 @@
-"""A plan: one deployment, its workload, and what happens to it. It is plain data, kept as JSON."""
+"""A plan: one deployment, its workload, and what happens to it. It is plain data, kept as JSON.
+
+Plans are drawn from tables, so a feature adds one row and meets all others. They run with the real
+programs, because a simulation cannot run Redis, other client libraries or an earlier version.
+"""
 import json
 from dataclasses import asdict, dataclass
 from pathlib import Path

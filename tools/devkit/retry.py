@@ -2,6 +2,7 @@
 
 Only a failure that may be flaky is repeated (Failure.may_be_flaky). The run passes in spite of a
 few flaky tests, and keeps each in the record of flaky.py, because each reports a fault.
+Known flaky tests are not simply ignored, since they would then miss real regressions.
 """
 from dataclasses import dataclass, field, replace
 from pathlib import Path

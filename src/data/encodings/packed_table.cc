@@ -1,3 +1,5 @@
+// Items are packed into their buckets because a separate allocation would add 20 to 30 bytes to
+// each item, and a second cache miss to each lookup.
 #include "data/encodings/packed_table.h"
 
 #include <new>

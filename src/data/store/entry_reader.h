@@ -1,6 +1,9 @@
 // EntryReader: an entry as it is now, to be read while the entry changes, moves or goes: a big
 // value is not copied, but shares its memory (data/encodings/loan.h).
 //
+// Without a reader, a client that changes a big value during a snapshot would have to wait until
+// the whole value has been saved or copied.
+//
 // Threads   Made under the lock of the entry's partition, read and destroyed by any thread. end():
 //           alone on the node, before it is destroyed.
 #pragma once

@@ -1,3 +1,6 @@
+// Commands that report on the whole node, such as INFO and CLIENT LIST, also take the gate alone.
+// Their figures are then from one moment, and ordinary commands need no atomic counters. Such a
+// command only reads the connections of other workers, and sends a message if it has to close one.
 #include "data/store/gate.h"
 
 #include <thread>

@@ -1,3 +1,6 @@
+// Readers announce their partitions because a count of readers in each lock would make a command
+// write to hundreds of shared cache lines. Reads of a few keys use the locks, since every writer
+// would otherwise have to fetch announcements that change with each command.
 #include "data/store/shared_reads.h"
 
 #include "base/spin.h"

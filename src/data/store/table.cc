@@ -1,3 +1,6 @@
+// The table uses linear hashing because that keeps the memory for each key even. Doubling would
+// need two tables while keys move. Extendible hashing would add a lookup in a directory, and its
+// segments would all split at about the same time.
 #include "data/store/table.h"
 
 #include <bit>

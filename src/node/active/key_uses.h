@@ -1,6 +1,9 @@
 // KeyUses: reports to the other sites which keys this site's clients use, so that those sites do
 // not evict them.
 //
+// A site does not write an evicted key again instead, because that could bring back a value which a
+// client of the other site has invalidated meanwhile.
+//
 // How it works With an LRU or LFU policy, the site scans its keys about four times in the time that
 //              new keys take to replace them all. It sends the access clock of each key that is in
 //              use. The other sites adopt that clock if it makes the key less likely to be evicted.

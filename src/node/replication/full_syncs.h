@@ -1,6 +1,10 @@
 // FullSyncs: the driver of replication::SnapshotPlan: starts snapshots for replicas that need a
 // full resync, and reports their end to the feeds. It decides nothing.
 //
+// A replica cannot join a snapshot that is already going into sockets, so the primary first waits
+// for `repl-diskless-sync-delay`. The default of one second is enough for replicas that return
+// together. Redis waits longer because each of its snapshots needs a fork.
+//
 // Vocabulary   The feeds that *share* a snapshot get the same one, from a file or into their
 //              sockets.
 // Threads      The main worker's.

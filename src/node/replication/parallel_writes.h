@@ -1,6 +1,9 @@
 // ParallelWrites: applies a long stretch of the replication stream on several threads, so that a
-// replica can follow a primary that has several busy workers
-// (docs/decisions/0056-a-lagging-replica-applies-writes-in-parallel.md).
+// replica can follow a primary that has several busy workers.
+//
+// Passing each write to a worker by its key would let clients see a later write without an earlier
+// one, and a snapshot would correspond to no offset. A replica of Redis or Valkey applies no runs,
+// because an unsupported command would fail after later writes had been applied.
 //
 // Vocabulary   A *run* is a sequence of writes, and of whole transactions, in which each command
 //              has all its keys in one *share*, which is a 64th of the partitions. A *lane* is the

@@ -1,5 +1,8 @@
 // StoredMembers: keeps the node's replication::Membership in the file members-<port>.conf.
 //
+// The members are stored apart from the data, because a snapshot may be older than the group. A
+// restarted primary thus knows which servers to wait for, even while the Sentinels are down.
+//
 // Threads   The main worker's; the file is written in the background.
 // Failure   A file that cannot be written is logged once, and tried again every few seconds. The
 //           node works without it.

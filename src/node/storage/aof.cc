@@ -1,3 +1,6 @@
+// With `appendfsync always`, a worker waits for a fast disk instead of running further commands. It
+// can then run the requests that have arrived in one batch, which costs less than waking up for
+// each of them. If the sync takes long, the worker continues and only the replies wait.
 #include "node/storage/aof.h"
 
 #include "base/check.h"

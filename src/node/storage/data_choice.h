@@ -2,6 +2,10 @@
 // administrator has restored, or else the newer one (newest_copy.h), whatever `appendonly` says.
 // That setting decides only how data are saved from now on.
 //
+// A restore must be declared, because its files look like those of an accident. The declaration is
+// a file, which any script can create and which the server uses up by renaming it. A setting would
+// repeat the restore at the next start, and a field would be in every copy of the snapshot.
+//
 // Invariants   The copy that is not loaded stays on the disk. If it may have writes that the other
 //              lacks, or is in the way of a new file, it is renamed, and the log says so.
 // Threads      The main worker's. The calls block on the disk.

@@ -1,6 +1,9 @@
 // DataLoader: builds a new data set from an RDB stream, beside the one in use; the owner exchanges
 // the two when it is complete. So a snapshot that breaks off leaves the old data as it was.
 //
+// A replica does not delete its data first, because it is the copy that must survive its primary.
+// After a failed transfer it can still continue from its old position.
+//
 // Threads   The main worker's; helpers, if there are any (entry_maker.h). No other thread sees the
 //           new tables before the exchange.
 // Failure   What data/persist/rdb_loader.h reports. A primary leaves out keys that have expired. A

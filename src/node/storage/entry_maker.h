@@ -1,6 +1,9 @@
 // EntryMaker: makes entries of an RDB stream's keys and puts them into tables, on as many threads
 // as there are to help.
 //
+// Only one thread parses, because an RDB file does not say where its keys begin. The other workers
+// do not help, since they must remain free to answer their clients with LOADING.
+//
 // Vocabulary   A *run* is a number of keys, copied out of the stream: the unit of work of a thread.
 //              A *helper* is the background thread of a loop. The thread that parses the stream
 //              makes entries, too, when too many runs wait for the helpers.

@@ -1,3 +1,6 @@
+// The kernel kills a container by its resident memory, and no fixed margin above `maxmemory` is
+// enough for every workload. Eviction cannot follow the resident memory alone, however, because
+// evicting a key seldom frees a whole page, so the cache would become empty.
 #include "node/storage/memory_guard.h"
 
 #include <algorithm>

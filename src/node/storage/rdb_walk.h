@@ -1,6 +1,9 @@
 // RdbWalk: writes a snapshot of the whole keyspace as an RDB stream, in small steps while the node
 // serves clients: first a cut, then a walk, whose chunks go to all targets.
 //
+// While clients are active, the walk rests between its slices. On a machine that is short of
+// processors, the kernel would make a worker that never sleeps wait, and its clients with it.
+//
 // Vocabulary   A *target* takes the chunks: a file, or the sockets of replicas. Targets share
 //              chunks. A *slice* is one step(), a *piece* what it writes while it holds a lock
 //              once.

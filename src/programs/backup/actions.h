@@ -1,5 +1,9 @@
 // What the commands of banyan-backup and banyan-restore do.
 //
+// An action checks its result by reading it back, because a store can report success and keep
+// nothing. A request for a backup is an object in the destination, so the running program needs no
+// further port or password for it.
+//
 // Threads   One thread, which must not be that of the main loop. The calls block.
 // Failure   The error tells the user why the command has failed.
 #pragma once

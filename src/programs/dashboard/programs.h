@@ -1,6 +1,9 @@
 // Programs: runs banyan-backup, banyan-restore and banyan-deploy, which are installed beside the
 // dashboard, as child processes.
 //
+// Their code is not linked into the dashboard, so that a restore which runs out of memory does not
+// end the monitoring. The page also shows the same plans and errors as the commands do.
+//
 // Vocabulary   An *inquiry* is a run that changes nothing: a listing or a dry run. It may take
 //              longer than a request, so the client repeats its request until the run has ended.
 // Invariants   No shell is involved, and the password of the servers is on no command line. At

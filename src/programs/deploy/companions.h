@@ -1,5 +1,8 @@
 // Compares the proxies and the backup program with their rendered files.
 //
+// The programs themselves are asked, because a record of what was rendered would not show whether
+// they have read it. A dead proxy is only a warning, since `apply` cannot start it.
+//
 // Vocabulary   A *companion* is a proxy or the backup program. Each reports the digest of its
 //              options: a proxy in INFO, and the backup program in the name of its connections.
 // Threads      The caller's, which waits for the answers.

@@ -1,6 +1,10 @@
 // Answers: what the API server has answered for one resource, as long as that is known to hold.
 // Passes therefore read as if each began anew, but a resource at rest causes no request.
 //
+// Watches only discard answers. A store that they kept current could lack the operator's own last
+// write, so that a pod might be deleted because of an outdated copy. It would also hold every
+// Secret of the cluster.
+//
 // Vocabulary   A *subject* is what an answer depends on: one object, or all objects of a kind.
 // Invariants   An answer is dropped when its subject changes, and is not stored if the subject may
 //              have changed while the request was under way.

@@ -1,6 +1,9 @@
 // Record: what the pods of a resource may still be using, although its spec or its Secrets say
 // something else by now. It is kept in the Secret NAME-operator, which no pod mounts.
 //
+// The status of the resource cannot hold the record, because the record includes passwords, and a
+// restore of the namespace drops the status.
+//
 // Vocabulary   The pods are *at rest* if all of them are as the record describes them.
 // Invariants   The record is written before anything that follows from it. A password or an
 //              authority leaves it only while the pods are at rest. If the Secret is lost, the

@@ -1,5 +1,9 @@
 // Expiry between sites, and the commands with which a site ends a lifetime or revives data.
 //
+// If an expiry travelled as a plain deletion, it would wipe sessions that another site has renewed.
+// Hiding expired data until all sites agree would fill the memory during an outage. Writing the
+// renewed key again would beat concurrent deletions, and bring popped elements back.
+//
 // The rule     The end of a lifetime is not a write. It stands only if no other site has renewed
 //              the key or field in time (renewals.h).
 // How it works A site that deletes expired data while a renewal may be on its way logs an *expiry*,

@@ -1,5 +1,8 @@
 // How the log shows that a write begins a lifetime, or is a revival (expiry.h).
 //
+// Without the mark, a site that creates the same key with a longer lifetime would seem to renew
+// data that it never had. The mark is a small letter in the command's name, so it takes no bytes.
+//
 // Threads   None; pure functions.
 #pragma once
 

@@ -1,3 +1,5 @@
+// The lineage has no file of its own, because that file could disagree with the data after a
+// restore. It is not a new field of snapshots either, because Redis would drop such a field.
 #include "protocols/quorum/lineage.h"
 
 #include <fmt/core.h>

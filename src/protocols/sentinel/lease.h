@@ -1,6 +1,11 @@
 // Lease: what a Sentinel promises to a Banyan primary that accepts writes only while Sentinels
 // support it (docs/internals/protocols/leadership.md).
 //
+// A TCP proxy that stops looks like a killed primary, although the primary may still serve local
+// clients. A lease therefore ends early only if the link was direct, which means that the primary
+// saw it come from the Sentinel's own address and port. A transparent proxy that keeps both can
+// defeat this test, and so can CONFIG SET port together with CLIENT KILL.
+//
 // Vocabulary   A *stamp* is the primary's own time, from its last answer. A Sentinel that returns
 //              the stamp gives a lease, and is *bound* for the length of the lease, from when the
 //              answer came: it does not report the primary as down, and gives no other server a

@@ -1,5 +1,9 @@
 // How the answers of the primaries become a Point.
 //
+// A replication stream carries neither times nor the owners of slots. Stamping each write when it
+// arrives would be wrong whenever the recorder lags, whereas a primary's answer about its offset
+// stays valid however late the recorded stream reaches that offset.
+//
 // Vocabulary   A *sighting* is what one primary said about its offset and its slots. A *round* has
 //              the latest sighting of each shard.
 // How it works The sightings of a round are of slightly different moments, between which a slot may

@@ -1,6 +1,9 @@
 // Encryption in the file format of the program age, version 1, with X25519 keys. The primitives
 // are those of OpenSSL.
 //
+// This format lets a standard tool read a backup, and unlike that of `openssl enc`, it is
+// authenticated. Debian has no C library for it.
+//
 // Vocabulary   An *identity* is a secret key, and a *recipient* is a public key.
 // Invariants   A decryptor passes on only bytes that it has authenticated, and finish() succeeds
 //              only if it has had the whole file.

@@ -1,6 +1,9 @@
 // Breaks in the history of a source. A server that has lost its disk is recorded like any other, so
 // the latest state is then the one that nobody wants back.
 //
+// A new replication id alone is not a break, because Redis gets one at an ordinary restart. A
+// question after each restart would teach users to ignore it.
+//
 // Vocabulary   There is a *break* between two backups if servers have got another history, and
 //              more than half of their keys are gone, or if the whole source has become empty
 //              while it was not recorded. The break is *open* until half of the loss is made up.

@@ -1,6 +1,8 @@
 // OtherClock: the clock of another machine. It runs on from one reading with the monotonic clock,
 // so it is not affected when the date of this machine is changed.
 //
+// The local clock can jump, so a second clock must agree before a date leads to a deletion.
+//
 // Threads   None; a value.
 #pragma once
 

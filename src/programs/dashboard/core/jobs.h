@@ -1,5 +1,8 @@
 // Jobs: executes plans and tracks their progress.
 //
+// A resumed job asks the servers how far they are, because no record can tell whether a command ran
+// just before a crash. An order must therefore be harmless if it arrives twice or late.
+//
 // How it works  A job sends the orders of one step, polls until the step has finished, and
 //               continues with the next step unless it is paused or cancelled. The job is persisted
 //               before each step, so that a restarted dashboard or another dashboard can resume it

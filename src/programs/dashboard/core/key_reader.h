@@ -1,6 +1,8 @@
 // KeyReader: reads one page of the elements of a key with plain read commands, so that a read-only
 // user of the servers is sufficient.
 //
+// A script would save round trips, but would block the server while it reads a large page.
+//
 // How it works  It asks for sizes first, and then reads the elements in several requests, each of
 //               which is limited by bytes (read_limits.h).
 // Invariants    It does not read a collection that may have a huge element, unless the user has

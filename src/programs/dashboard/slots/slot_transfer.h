@@ -1,5 +1,8 @@
 // SlotTransfer: the state machine that moves slots from one group of a SlotMap to another.
 //
+// The source primary, and not the dashboard's store, records whether the slots move or stay.
+// Clients are waiting for that decision, so it must not depend on the store being available.
+//
 //   clearing    --the target has no keys in these slots--> marking
 //   marking     --the map marks the target's keys in these slots as copies--> copying
 //   copying     --all keys are copied and compared, except for the latest writes--> hurrying

@@ -1,5 +1,8 @@
 // EtcdStore: a Store in etcd 3, for any number of dashboards.
 //
+// The store uses etcd's JSON gateway, because gRPC would need a large library. It polls, because a
+// watch would have to be repaired after each error.
+//
 // How it works  Each dashboard has a lease, which expires when its process ends. The leader holds
 //               the key /NAME/leader, which is attached to its lease and contains the address of
 //               its page. Every dashboard polls that key and the changed records five times a

@@ -1,5 +1,8 @@
 // HistoryFile: stores the History in a file, so that the charts survive a restart.
 //
+// The history is not in the shared store, because it would exceed the size of a ZooKeeper node, and
+// each dashboard polls all servers anyway.
+//
 // After its first line, the file has one line of JSON for each row:
 //
 //     {"step_ms":10000,"time":1767225600000,"nodes":{"":[812,1048576,null,...],"db1:6379":[...]}}

@@ -1,5 +1,8 @@
 // The replies by which the proxy says that it has no result for a request.
 //
+// The proxy uses TRYAGAIN because several client libraries already retry it, while they would treat
+// a new code as fatal.
+//
 // Vocabulary   Such a reply has one of two *outcome codes*. After TRYAGAIN the request has not run
 //              and never will. After UNCERTAIN it may have run, wholly or in part. The code ERR is
 //              left to wrong requests, because some clients return it as an ordinary value. Only a

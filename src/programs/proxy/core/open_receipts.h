@@ -2,6 +2,9 @@
 // element, which the server still has as a receipt (dispatch/receipts.h). The client gets that
 // element when it sends the same command again.
 //
+// A command whose own timeout ends during an outage returns null instead of UNCERTAIN, because some
+// job workers exit on any error.
+//
 // Vocabulary   The *fingerprint* is equal for commands that can be given each other's reply.
 // Invariants   A server keeps only the latest receipt of each caller, so no other command uses the
 //              caller of an open receipt. A receipt stays open until a server has answered its

@@ -2,6 +2,9 @@
 // has a Router of its own. A new one starts from this knowledge, and so does the successor of the
 // process, because the servers in the URL may be gone by then.
 //
+// Routers share only the list of servers, because shared routing tables would need a lock for each
+// request. An outdated list is harmless, since a server must confirm its role before it is used.
+//
 // Invariants   Knowledge is passed on only to a listener with the same URLs.
 // Threads      Any thread may use it.
 // Failure      None.

@@ -1,6 +1,9 @@
 // KeyPrefix: puts all keys of a pinned client into one slot. The servers store the client's key
 // `jobs` as `{tag}jobs`; the prefix is added to requests and removed from replies.
 //
+// With a prefix, the keys fail over and move like any other slot, also on Redis and Valkey. If a
+// server accepted keys of foreign slots instead, slot moves would leave those keys behind.
+//
 // How it works  A script may compose names of keys itself, so it is sent with a preamble that does
 //               the same around redis.call (script_preamble.h).
 // Invariants    Channels keep their names.

@@ -3,6 +3,9 @@
 // server alone. The sleep lets them share these costs, as network cards coalesce their interrupts.
 // At such times, it also holds the first replies to a pipeline back, so that all share one send.
 //
+// The worker does not always sleep, because that would halve the throughput of a few fast clients.
+// The thresholds are fixed times, so a faster machine needs more clients before it sleeps.
+//
 // Vocabulary   A read is *hurried* if it follows the previous read from the same client so closely
 //              that the sleeps would slow this client down noticeably.
 // Invariants   The worker sleeps only if the previous period had many reads and few hurried ones,

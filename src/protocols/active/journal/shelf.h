@@ -1,5 +1,9 @@
 // Shelf: the memory of a node's journal, in volumes that can be moved to disk.
 //
+// A moved volume is a mapping of a file, so the merge need not know where a section lies. The files
+// have no names and end with the process, since snapshots and the append-only file store the
+// journal anyway. As with any mapped file, a read error of the disk ends the process.
+//
 // How it works An Appender fills one volume after another. The first volumes come from the heap, so
 //              a short journal costs no system calls. Further ones are Pages (base/pages.h), which
 //              keep their address when they are moved, so views of them stay valid. The shelf frees
