@@ -27,7 +27,7 @@ def commands_of(node: Node) -> dict[str, dict[str, object]]:
 @peers.needs(*PEERS)
 def test_each_command_has_the_arity_flags_and_categories_of_a_peer(nodes: Nodes):
     ours, *theirs = (commands_of(peers.start(nodes, name)) for name in ("banyan", *PEERS))
-    page = (DOCS / "internals/details/differences.md").read_text()
+    page = (DOCS / "reference/differences.md").read_text()
     told = {(name.lower().replace(" ", "|"), aspect) for aspect, names in
             re.findall(r"^\| The (arity|flags|categories) of (.*?) \|", page, re.MULTILINE)
             for name in re.split(", | and ", names)}

@@ -63,7 +63,7 @@ ALLOWED_WITH_ALL = [
     Allowed("pfdebug", "-INVALIDOBJ .*", ".*",
             "Redis reads the second byte of a run that is cut off from behind the string"),
 ]
-# With Redis 8.8 and Valkey 9.1. Each has a row in docs/internals/details/differences.md.
+# With Redis 8.8 and Valkey 9.1. Each has an entry in docs/reference/differences.md.
 FIELD_COMMANDS = "h(p?expire(at|time)?|p?ttl|persist|getex|getdel|setex)"
 ALLOWED_WITH_CURRENT = [
     Allowed("[a-z]*scan", ".*", "-ERR invalid cursor", "Redis 7.2 takes an empty cursor for 0"),

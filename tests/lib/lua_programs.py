@@ -70,7 +70,7 @@ GRAMMAR = {
     "number_format": "%d | %5d | %.0f | %.1f | %.2f | %g | %.14g | %e | %+08.3f | %s | %i | %y",
     "string_format": "%s | %q | %10s | %-5.2s | %d | %s %s | %%",
     "pattern": "'%a+' | '(%d)(%d*)' | '' | '.' | '^.-,' | '%b()' | '()%s' | '[^,]+' | '[a' | '%'",
-    # Redis's cjson.encode() may lose keys from 2^31 on (docs/internals/details/differences.md).
+    # Redis's cjson.encode() may lose keys from 2^31 on (docs/reference/differences.md).
     "key": """<small> | <small> | '<word>' | '<word>' | <plain_number> % 2^31 | <plain_string>
         true | -<digits>""",
     "plain_table": """t | u | {} | {<plain_value>, nil, <plain_value>} | {nil, nil, 3, nil}

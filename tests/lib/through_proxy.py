@@ -1,6 +1,6 @@
 """Transcripts that go another way through banyan-proxy, and why: tests/commands/through_proxy.txt.
 
-    # what differs, as in a row of a table in docs/internals/details/differences.md
+    # what differs, as in a row of a table in docs/reference/differences.md
     client.test CLIENT PAUSE ends by itself.
     tracking.test *
 
@@ -14,7 +14,7 @@ from .resp import Client, ReplyError
 
 TESTS = Path(__file__).resolve().parents[1]
 LIST = TESTS / "commands/through_proxy.txt"
-PAGE = TESTS.parent / "docs/internals/details/differences.md"
+PAGE = TESTS.parent / "docs/reference/differences.md"
 KINDS = ["server", "ring", "cluster"]
 
 

@@ -14,7 +14,7 @@ from lib.resp import Client, Reply, encode
 from lib.sites import Sites
 from lib.table_walk import TAG, Examples, fill, is_about_data
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/internals/details/differences.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/reference/differences.md"
 SECTION = PAGE.read_text().split("## Through banyan-proxy")[1].split("\n## ")[0]
 TAGS = (TAG, b"{u12}")  # Each topology keeps them apart.
 # A save or a rewrite that an earlier command began may end later on one of the two servers.

@@ -7,7 +7,7 @@ from lib.wait import wait_until
 
 def phrases_for(event: str) -> list[str]:
     """The phrases in that row of the table under "Log messages"."""
-    page = (ROOT / "docs/internals/details/differences.md").read_text()
+    page = (ROOT / "docs/reference/differences.md").read_text()
     row = re.search(rf"^\| {re.escape(event)} \|(.*)\|$", page, re.MULTILINE)
     assert row, f"the page has no row '{event}'"
     phrases = re.findall(r"`([^`]+)`", row[1])
