@@ -38,7 +38,7 @@ constexpr Setting kTable[] = {
     {.name = "lua-legacy-results",
      .kind = boolean<In<&Limits::lua_legacy_results>>(),
      .summary = "Makes Lua's library functions return [what they did with "
-                "LuaJIT](internals/details/scripts.md#results-of-luajit), "
+                "LuaJIT](scripts.md#results-of-luajit), "
                 "instead of what they return in Redis."},
     {.name = "tracking-table-max-keys",
      .kind = integer<In<&Limits::tracking_table_keys>>(0, kInt64Max),
