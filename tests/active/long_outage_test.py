@@ -7,8 +7,8 @@ from lib.sites import Sites
 from lib.wait import wait_until
 
 LIBRARY = "#!lua\tname=l\nredis.register_function('f',function()return({})end)"
-# Each row of the table in docs/active-active.md: the writes before the outage, those of ams, the
-# later ones of fra, and a command with its answer. The word k stands for a key of that row.
+# Each merge rule in docs/reference/active-sites.md: the writes before the outage, those of ams,
+# the later ones of fra, and a command with its answer. The word k stands for a key of that row.
 ROWS = [
     ("", "SET k a", "SET k b", "GET k", b"b"),
     ("", "INCR k", "INCRBY k 5", "GET k", b"6"),
