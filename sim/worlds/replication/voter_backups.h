@@ -1,7 +1,7 @@
 // VoterBackups: copies the append-only files of voters, and later puts them back.
 //
 // Invariants   A backup is put back only if the voter's mark shows that it is outdated: no server
-//              can notice more than that (docs/internals/details/quorum.md).
+//              can notice more than that (docs/availability/recovery.md).
 // Threads      None.
 #pragma once
 
