@@ -84,7 +84,7 @@ def restore(deployment: Deployment, member: Member) -> None:
 
 def introduce(deployment: Deployment, member: Member) -> None:
     """A primary whose files name no history is a stranger to the Sentinels. They leave it alone
-    until an operator tells it whom to follow (docs/internals/protocols/sentinel.md)."""
+    until an operator tells it whom to follow (docs/internals/protocols/sentinel-members.md)."""
     def follow() -> None:
         if member.info("replication")["role"] != "master":
             return

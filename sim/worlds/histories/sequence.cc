@@ -147,7 +147,7 @@ void Sequence::stop_all() {
 
 void Sequence::cut_power(std::size_t first, std::size_t end) {
   // A slot stays with its new owner even if that has not saved the keys yet. The former owner then
-  // reports them in a file (docs/internals/protocols/cluster.md, "Moved keys and the disk").
+  // reports them in a file (docs/internals/protocols/slot-migration.md).
   overruled_ |= moved_;
   strike([&] {
     for (std::size_t each = first; each < end; ++each)

@@ -1,5 +1,5 @@
 // History: which writes a copy of the data has. Every decision about which of two copies wins
-// compares their histories (docs/internals/protocols/replication.md).
+// compares their histories (docs/internals/protocols/copies.md).
 //
 // Vocabulary   A *position* is a replication id and an offset in the stream with that id. The data
 //              get a new id at each promotion and restart, and their *line* lists the offset that

@@ -1,5 +1,5 @@
 // Safekeeping: one node's part in the rule for which copy wins
-// (docs/internals/protocols/replication.md). As a replica, the node refuses a snapshot that lacks
+// (docs/internals/protocols/copies.md). As a replica, the node refuses a snapshot that lacks
 // its writes, for as long as a failover could still promote it. As a restarted primary, it steps
 // down for a replica that has all of its writes and more.
 //
