@@ -1,4 +1,4 @@
-// What a destination holds, as values and as bytes. docs/internals/details/backup-format.md
+// What a destination holds, as values and as bytes. docs/internals/backup-format.md
 // describes it.
 //
 // Vocabulary   A *timeline* is one unbroken stream of the writes of a shard. It goes on through
