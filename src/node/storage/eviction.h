@@ -1,7 +1,7 @@
 // Eviction: keeps the memory in use below `maxmemory`, by deleting keys as `maxmemory-policy` says.
 //
 // Vocabulary   *Excess* is what is used beyond maxmemory. Memory that evicting cannot free is not
-//              counted, nor what is being freed already; docs/internals/details/memory.md lists
+//              counted, nor what is being freed already; docs/operation/memory.md lists
 //              both.
 // How it works Each worker has an allowance of bytes, and asks when it is spent (make_room()). If
 //              memory is full, the worker evicts keys: a little more than the excess, so that it

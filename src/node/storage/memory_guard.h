@@ -1,6 +1,6 @@
 // MemoryGuard: with `maxmemory-auto` or `memory-budget`, keeps the resident memory of the process
 // within the budget. The limit on the data is not enough for that while the allocator holds many
-// free or half-empty pages. docs/internals/details/memory.md lists the steps.
+// free or half-empty pages. docs/operation/memory.md lists the steps.
 //
 // Vocabulary   Memory is *short* above 90 % of the budget, and *exhausted* above 95 %: writes
 //              that need memory are then refused. The *reduction* is how much lower the limit on
