@@ -1,4 +1,6 @@
-// Makes web/dist, or the folder that is named, from web/src.
+// Makes web/dist, or the folder that is named, from web/src. After a change, run
+// `npm ci && npm run build` in web/. The result is committed, so that building Banyan does not
+// require Node.js. page.css describes the style classes, and views.tsx lists the views.
 import { build } from "esbuild";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 

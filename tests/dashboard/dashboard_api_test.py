@@ -32,7 +32,7 @@ def test_the_description_has_what_is_served_used_and_documented(nodes: Nodes):
     used = {path for file in (ROOT / "web/src").glob("*.ts*")
             for path in re.findall(r'"(/api/[a-z/.]+)"', file.read_text())}
     assert used and used <= set(paths), used - set(paths)
-    told = (ROOT / "docs/internals/details/dashboard-api.md").read_text()
+    told = (ROOT / "docs/dashboard/api.md").read_text()
     assert [path for path in paths if f"`{path}`" not in told] == []
 
 
