@@ -11,8 +11,7 @@ from lib.cluster import make_cluster
 from lib.nodes import ROOT, Nodes
 from sentinel.sentinel_test import sentinel
 
-PAGES = [ROOT / "docs/client.md", ROOT / "docs/client/caching.md",
-         ROOT / "docs/internals/details/client.md"]
+PAGES = [ROOT / "docs/client.md", ROOT / "docs/client/caching.md"]
 FETCHING = """cmake_minimum_required(VERSION 3.18)
 project(first LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)

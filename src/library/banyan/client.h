@@ -184,7 +184,7 @@ class Client : public Commands<Client, Plain> {
 
   // Returns the value of a key. If the key has no value, calls `loader` and stores its result. When
   // many callers in any number of processes miss the same key, only one of them runs its loader.
-  // docs/client.md describes what writers have to do.
+  // docs/client/caching.md describes what writers have to do.
   std::optional<std::string> get_or_load(
       std::string_view key, const Load& how,
       const std::function<std::optional<std::string>()>& loader) {

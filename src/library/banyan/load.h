@@ -51,7 +51,7 @@ class Load {
     return *this;
   }
   // Names a Bloom filter that contains all existing keys. The loader is not called for other keys.
-  // docs/client.md describes how to fill the filter.
+  // docs/client/caching.md describes how to fill the filter.
   Load& filter(std::string_view key) {
     filter_ = key;
     return *this;
