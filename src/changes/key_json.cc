@@ -1,5 +1,6 @@
 #include "changes/key_json.h"
 
+#include "data/documents/text.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
 #include "data/values/hash_value.h"
@@ -124,6 +125,9 @@ void write_opaque(json::Writer& out, const sketches::TopK& top) {
               {"decay", options.decay},
               {"items", json::list(top.list(), write_kept)}});
 }
+
+// A document is written as a string, so that no reader of the line rounds its numbers.
+void write_opaque(json::Writer& out, documents::Value root) { out.bytes(json_of(root)); }
 
 void write_value(json::Writer& out, const store::Entry& entry) {
   IntegerText room;

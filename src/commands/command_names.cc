@@ -120,6 +120,7 @@ constexpr CategoryRule kCategories[] = {
     {"cuckoo", [](const CommandSpec& spec) { return spec.name.starts_with("cf."); }},
     {"cms", [](const CommandSpec& spec) { return spec.name.starts_with("cms."); }},
     {"topk", [](const CommandSpec& spec) { return spec.name.starts_with("topk."); }},
+    {"json", is_of<Group::json>},
 };
 
 const CategoryRule* find_category(std::string_view name) {
@@ -161,6 +162,8 @@ std::string_view name_of(Group group) {
       return "hyperloglog";
     case Group::geo:
       return "geo";
+    case Group::json:
+      return "json";
     case Group::filter:
       return "filter";
     case Group::pubsub:

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 
+#include <memory>
 #include "base/rng.h"
 #include "base/time.h"
 #include "commands/effects.h"
@@ -17,6 +18,10 @@
 #include "data/store/interest.h"
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
+
+namespace banyan::documents {
+class Parser;
+}
 
 namespace banyan::commands {
 
@@ -38,6 +43,7 @@ enum class EventKind : std::uint8_t {
   hash,
   sorted_set,
   stream,
+  module,  // of the types that Redis has as modules
   expired,
   evicted,
   new_key,
@@ -141,6 +147,7 @@ struct Context {
   Bytes own_deletion = "DEL";
   // Of one of several active sites: the log then names each member that a command changes.
   const SiteRules* site = nullptr;
+  std::shared_ptr<documents::Parser> json_parser = {};  // null until a command needs it
 
   bool removes_expired() const { return expiry <= ExpiryMode::remove_locally; }
 

@@ -109,6 +109,7 @@ enum class Group : std::uint8_t {
   transactions,
   cluster,
   sentinel,
+  json,
 };
 // ACL categories beyond those that follow from flags (write, read, fast, slow, admin, dangerous,
 // blocking, pubsub) and group.

@@ -5,6 +5,7 @@
 #include "commands/collections/families.h"
 #include "commands/command_table.h"
 #include "commands/filters/families.h"
+#include "commands/json/families.h"
 #include "commands/streams/families.h"
 #include "commands/strings/families.h"
 
@@ -34,6 +35,11 @@ std::span<const commands::Family> data_families() {
                                       filters::cuckoo_commands(),
                                       filters::sketch_commands(),
                                       filters::top_k_commands(),
+                                      json_commands::reading_commands(),
+                                      json_commands::inspecting_commands(),
+                                      json_commands::storing_commands(),
+                                      json_commands::scalar_commands(),
+                                      json_commands::array_commands(),
                                       commands::command_commands()};
   return families;
 }

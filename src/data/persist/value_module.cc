@@ -2,8 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "data/encodings/figures.h"
 #include "data/persist/rdb_shape.h"
-#include "data/sketches/saved_form.h"
 #include "data/values/opaque_body.h"
 
 namespace banyan::persist {
@@ -14,7 +14,7 @@ using store::Entry;
 using values::Type;
 
 // Writes the elements that this piece has room for; the others are only counted.
-class ModuleWriter final : public sketches::FigureWriter {
+class ModuleWriter final : public encodings::FigureWriter {
  public:
   ModuleWriter(std::string& out, Compression compression, ValueProgress& progress)
       : out_(out), compression_(compression), progress_(progress) {}
@@ -39,22 +39,25 @@ class ModuleWriter final : public sketches::FigureWriter {
   void text(const std::function<std::string()>& make) override {
     if (is_due()) append_text(make());
   }
-  void array(const sketches::PagedBytes& bytes) override {
-    if (bytes.page_count() == 1) {
-      if (is_due()) append_text(bytes.page(0));
-      return;
+  void pages(std::size_t size, const AppendPage& append) override {
+    const std::size_t count = (size + kPageBytes - 1) / kPageBytes;
+    if (count == 1) {
+      if (!is_due()) return;
+      std::string page;
+      append(page, 0);
+      return append_text(page);
     }
     if (is_due()) {
       append_length(out_, kModuleString);
-      append_length(out_, bytes.size());
+      append_length(out_, size);
       note(0);
     }
     const std::uint64_t first = elements_;
-    elements_ += bytes.page_count();
+    elements_ += count;
     while (progress_.next >= first && progress_.next < elements_ && !progress_.is_piece_over()) {
-      const Bytes page = bytes.page(progress_.next - first);
-      out_ += page;
-      note(page.size());
+      const std::size_t before = out_.size();
+      append(out_, progress_.next - first);
+      note(out_.size() - before);
     }
   }
   // True if nothing is left to write.
@@ -83,13 +86,21 @@ class ModuleWriter final : public sketches::FigureWriter {
   std::uint64_t elements_ = 0;  // that were met
 };
 
-class ModuleReader final : public sketches::FigureReader {
+class ModuleReader final : public encodings::FigureReader {
  public:
-  explicit ModuleReader(RdbReader& reader) : reader_(reader) {}
+  ModuleReader(RdbReader& reader, const HashSecret& secret) : reader_(reader), secret_(secret) {}
 
   Result<std::uint64_t> number() override {
     TRY_DO(expect(kModuleUnsigned));
     return reader_.length();
+  }
+  // Redis writes signed numbers with the opcode of unsigned ones, although they have their own.
+  Result<std::int64_t> signed_number() override {
+    TRY(const std::uint64_t opcode, reader_.length());
+    if (opcode != kModuleSigned && opcode != kModuleUnsigned)
+      return corrupt("unexpected opcode in module data");
+    TRY(const std::uint64_t bits, reader_.length());
+    return static_cast<std::int64_t>(bits);
   }
   Result<double> real() override {
     TRY_DO(expect(kModuleDouble));
@@ -99,6 +110,7 @@ class ModuleReader final : public sketches::FigureReader {
     TRY_DO(expect(kModuleString));
     return reader_.string(scratch_);
   }
+  HashSecret secret() const override { return secret_; }
   Result<> end() { return expect(kModuleEnd); }
   std::unexpected<Error> corrupt(Bytes what) const override { return reader_.corrupt(what); }
 
@@ -110,6 +122,7 @@ class ModuleReader final : public sketches::FigureReader {
   }
 
   RdbReader& reader_;
+  HashSecret secret_;
   std::string scratch_;
 };
 
@@ -121,12 +134,11 @@ std::optional<Type> type_of_module(std::uint64_t id) {
 }
 
 template <class Handle>
-Result<Entry*> load_operands(RdbReader& reader, std::uint64_t version, Bytes key) {
-  ModuleReader in(reader);
+Result<Entry*> load_operands(ModuleReader& in, std::uint64_t version, Bytes key) {
   TRY(auto value, Handle::kLoad(in, version));
   TRY_DO(in.end());
   Entry* const entry = Entry::make_collection(key, Handle::kType);
-  Handle::of(entry->body()) = std::move(value);
+  Handle::assign(entry->body(), std::move(value));
   return entry;
 }
 
@@ -144,7 +156,8 @@ bool append_module_value(std::string& out, const Entry& entry, Compression compr
 
 bool is_known_module(std::uint64_t id) { return type_of_module(id).has_value(); }
 
-Result<Entry*> load_module_value(RdbReader& reader, std::uint64_t id, Bytes key) {
+Result<Entry*> load_module_value(RdbReader& reader, std::uint64_t id, Bytes key,
+                                 const HashSecret& secret) {
   const std::string name = module_name(id);
   const std::uint64_t version = module_version(id);
   const std::optional<Type> type = type_of_module(id);
@@ -153,9 +166,10 @@ Result<Entry*> load_module_value(RdbReader& reader, std::uint64_t id, Bytes key)
         Errc::corrupt,
         fmt::format("The snapshot contains a value of the unsupported module type '{}'", name));
   return values::with_opaque(*type, [&]<class Handle>(Handle) -> Result<Entry*> {
-    if (version > Handle::kVersion)
+    if (version > Handle::kNewestVersion)
       return reader.corrupt(fmt::format("{}: encoding version {} is too new", name, version));
-    Result<Entry*> loaded = load_operands<Handle>(reader, version, key);
+    ModuleReader in(reader, secret);
+    Result<Entry*> loaded = load_operands<Handle>(in, version, key);
     if (loaded) return loaded;
     return std::unexpected(std::move(loaded).error().in(name + " integrity check failed"));
   });

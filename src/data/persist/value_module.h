@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "base/hash.h"
 #include "base/result.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_reader.h"
@@ -25,6 +26,7 @@ bool append_module_value(std::string& out, const store::Entry& entry, Compressio
 bool is_known_module(std::uint64_t module_id);
 
 // What follows the number `module_id`.
-Result<store::Entry*> load_module_value(RdbReader& reader, std::uint64_t module_id, Bytes key);
+Result<store::Entry*> load_module_value(RdbReader& reader, std::uint64_t module_id, Bytes key,
+                                        const HashSecret& secret);
 
 }  // namespace banyan::persist

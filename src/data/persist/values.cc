@@ -137,7 +137,7 @@ static Result<Entry*> load_checked(RdbReader& reader, RdbType type, Bytes key,
 Result<Entry*> load_value(RdbReader& reader, RdbType type, Bytes key, const LoadOptions& options) {
   if (type == RdbType::module_2) {
     TRY(const std::uint64_t id, reader.length());
-    return load_module_value(reader, id, key);
+    return load_module_value(reader, id, key, options.limits.table_secret);
   }
   Result<Entry*> loaded = load_checked(reader, type, key, options);
   if (loaded) return loaded;

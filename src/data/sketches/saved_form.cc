@@ -6,6 +6,11 @@ namespace banyan::sketches {
 
 namespace {
 
+void save_array(FigureWriter& out, const PagedBytes& bytes) {
+  static_assert(PagedBytes::kPageBytes == FigureWriter::kPageBytes);
+  out.pages(bytes.size(), [&](std::string& to, std::size_t page) { to += bytes.page(page); });
+}
+
 constexpr std::size_t kHeapRecordBytes = 24;
 constexpr std::size_t kRandomStateAt = 8;  // of the first record: there RedisBloom has a pointer
 constexpr std::size_t kHeapCountAt = 16;
@@ -81,7 +86,7 @@ void save(FigureWriter& out, const BloomFilter& filter) {
     out.real(layer.figures.bits_per_item);
     out.number(layer.figures.bits);
     out.number(layer.figures.bits_log2);
-    out.array(layer.bits);
+    save_array(out, layer.bits);
     out.number(layer.figures.items);
   }
 }
@@ -96,7 +101,7 @@ void save(FigureWriter& out, const CuckooFilter& filter) {
   out.number(filter.options().expansion);
   for (const PagedBytes& layer : filter.layers()) {
     out.number(filter.buckets_in(layer));
-    out.array(layer);
+    save_array(out, layer);
   }
 }
 
@@ -104,7 +109,7 @@ void save(FigureWriter& out, const CountMinSketch& sketch) {
   out.number(sketch.width());
   out.number(sketch.depth());
   out.number(sketch.count());
-  out.array(sketch.counters());
+  save_array(out, sketch.counters());
 }
 
 void save(FigureWriter& out, const TopK& top) {
@@ -112,7 +117,7 @@ void save(FigureWriter& out, const TopK& top) {
   out.number(top.options().width);
   out.number(top.options().depth);
   out.real(top.options().decay);
-  out.array(top.cells());
+  save_array(out, top.cells());
   out.text([&] { return heap_records(top); });
   for (std::uint64_t i = 0; i < top.options().k; ++i)  // each with a zero behind it
     out.text([&] { return (i < top.heap().size() ? top.heap()[i].item : "") + '\0'; });

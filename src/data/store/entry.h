@@ -160,6 +160,7 @@ class Entry {
   std::uint16_t inline_size_ : 13 = 0;  // bytes of an integer or an inline string
   std::uint16_t flags_ : 3 = 0;
 };
+static_assert(values::kTypeCount <= 16, "Entry::kind_ has four bits for the type");
 static_assert(sizeof(Entry) == 8 && kInlineBytesMax <= 0x1fff);
 
 }  // namespace banyan::store

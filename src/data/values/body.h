@@ -32,6 +32,7 @@ enum class Encoding : std::uint8_t {
   skiplist,
   stream,
   opaque,
+  flat_document,
   small_hash  // reported as a listpack, which is what Redis would use
 };
 const char* name_of(Encoding encoding);  // as OBJECT ENCODING answers

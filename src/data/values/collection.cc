@@ -63,7 +63,10 @@ template <class Fn>
 auto with_big(Type type, Body body, const Fn& fn) -> decltype(fn(*body.as<StreamValue>())) {
   if (type == Type::stream) return fn(*body.as<StreamValue>());
   if (is_opaque(type))
-    return with_opaque(type, [&]<class Handle>(Handle) { return fn(Handle::of(body)); });
+    return with_opaque(type, [&]<class Handle>(Handle) {
+      auto* const lender = Handle::lender_of(body);
+      return lender != nullptr ? fn(*lender) : decltype(fn(*lender))();
+    });
   if (body.encoding() == Encoding::quicklist) return fn(*body.as<Quicklist>());
   if (body.encoding() == Encoding::skiplist) return fn(*body.as<MemberTree>());
   if (body.encoding() != Encoding::hashtable) return {};

@@ -6,6 +6,7 @@
 
 #include "data/sketches/saved_form.h"
 #include "data/values/body.h"
+#include "data/values/document_body.h"
 #include "data/values/type.h"
 
 namespace banyan::values {
@@ -16,7 +17,7 @@ template <class Class, auto kLoader, std::uint64_t kNewest>
 struct OpaqueClass {
   using Value = Class;
   static constexpr auto kLoad = kLoader;
-  static constexpr std::uint64_t kVersion = kNewest;
+  static constexpr std::uint64_t kVersion = kNewest, kNewestVersion = kNewest;
 };
 
 template <Type>
@@ -39,6 +40,9 @@ class OpaqueBody : public ClassOf<kOpaqueType> {
   static constexpr Type kType = kOpaqueType;
 
   static Value& of(const Body& body) { return *body.as<Value>(); }
+  // Returns the object that shares the value with snapshots, or null if they copy it.
+  static Value* lender_of(const Body& body) { return body.as<Value>(); }
+  static void assign(Body& body, Value value) { of(body) = std::move(value); }
 
   // Of no use before another value is assigned to it.
   static void create(Body& body) { body.set(Encoding::opaque, new Value()); }
@@ -49,6 +53,10 @@ class OpaqueBody : public ClassOf<kOpaqueType> {
   }
   static std::size_t free_effort(Body body) { return of(body).page_count(); }
 };
+
+// A type whose body is not always one object has a handle of its own, with the same members.
+template <>
+class OpaqueBody<Type::document> : public DocumentBody {};
 
 // Calls `fn` with the OpaqueBody of this opaque type. `fn` must compile for each of them.
 template <std::size_t kAt = 0, class Fn>

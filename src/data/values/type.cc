@@ -13,6 +13,7 @@ const char* name_of(Encoding encoding) {
     case Encoding::raw_inline:
     case Encoding::raw:
     case Encoding::opaque:
+    case Encoding::flat_document:
       return "raw";
     case Encoding::listpack:
     case Encoding::small_hash:

@@ -26,7 +26,8 @@ enum class Type : std::uint8_t {
   bloom_filter,
   cuckoo_filter,
   count_min_sketch,
-  top_k
+  top_k,
+  document
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -36,9 +37,9 @@ struct TypeDescription {
   Shape shape;
   // A command that writes such a value. A server that lacks the command cannot hold the type.
   std::string_view command;
-  // What a replica must announce with REPLCONF capa to get such values, or nothing. Messages use
-  // the word as a plural noun.
+  // What a replica must announce with REPLCONF capa to get such values, or nothing.
   std::string_view capability;
+  std::string_view plural = capability;  // what messages call the values with that capability
 };
 
 #pragma GCC diagnostic push
@@ -65,6 +66,8 @@ constexpr TypeDescription describe(Type type) {
       return {"CMSk-TYPE", Shape::opaque, "CMS.INCRBY", "filters"};
     case Type::top_k:
       return {"TopK-TYPE", Shape::opaque, "TOPK.ADD", "filters"};
+    case Type::document:
+      return {"ReJSON-RL", Shape::opaque, "JSON.SET", "banyan-json", "JSON documents"};
   }
   return {nullptr, Shape::opaque, "", ""};
 }

@@ -30,9 +30,11 @@ Unfit explain_lack_of(Extension extension) {
     return {streams, streams, "it cannot hold the streams of this server"};
   }
   std::vector<std::string_view> names, families;
+  std::string_view plural;
   for (const values::Type type : values::kOpaqueTypes) {
     const values::TypeDescription its = describe(type);
     if (its.capability != extension) continue;
+    plural = its.plural;
     names.emplace_back(its.name);
     families.push_back(its.command.substr(0, its.command.find('.')));
   }
@@ -42,10 +44,9 @@ Unfit explain_lack_of(Extension extension) {
           : fmt::format("types {} or {}", fmt::join(names.begin(), names.end() - 1, ", "),
                         names.back());
   constexpr std::string_view kHolders = "which only replicas of Banyan can hold";
-  return {
-      fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", extension, types, kHolders),
-      fmt::format("{} ({}), {}", extension, fmt::join(families, ", "), kHolders),
-      fmt::format("it cannot hold {}", extension)};
+  return {fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", plural, types, kHolders),
+          fmt::format("{} ({}), {}", plural, fmt::join(families, ", "), kHolders),
+          fmt::format("it cannot hold {}", plural)};
 }
 
 }  // namespace banyan::replication

@@ -1,0 +1,174 @@
+#include "commands/json/change.h"
+
+#include <fmt/core.h>
+
+#include "data/documents/text.h"
+
+namespace banyan::json_commands {
+
+namespace {
+
+store::Entry* make_entry(Bytes key, Document document) {
+  store::Entry* const entry = store::Entry::make_collection(key, DocumentBody::kType);
+  DocumentBody::assign(entry->body(), std::move(document));
+  return entry;
+}
+
+}  // namespace
+
+Result<> Change::open() {
+  place_ = call_.db.place(key_);
+  if (place_ && place_.entry()->type() != DocumentBody::kType) return not_a_document();
+  return {};
+}
+
+Result<Matches> Change::open_targets(const Path& path, Kind kind) {
+  TRY_DO(open());
+  if (!place_) return no_such_document();
+  TRY(Matches matches, Selector(root()).locate(path.segments));
+  for (Match& match : matches)
+    if (!match.value.is(kind)) match.value = {};
+  if (path.is_legacy) {
+    std::erase_if(matches, [](const Match& match) { return !match.value; });
+    if (matches.empty()) return no_path_to(kind);
+  }
+  return matches;
+}
+
+// One short command can add a value in many places, so admission alone does not protect maxmemory.
+Result<> Change::check_size(std::size_t added, std::size_t removed) const {
+  if (added <= removed || !call_.session.is_client()) return {};
+  const std::size_t growth = added - removed;
+  if ((place_ ? root().text_size() : 0) + growth > documents::kTextBytesMax)
+    return fail(
+        fmt::format("a document may have at most {} MiB of text", documents::kTextBytesMax >> 20));
+  if (growth > call_.db.context().memory_limit)
+    return fail(Errc::oom, "the document would need more memory than 'maxmemory' allows");
+  return {};
+}
+
+template <class Edit>
+void Change::edit(const Edit& make) {
+  values::Body& body = call_.db.writable(place_)->body();
+  Document document = DocumentBody::take(body);
+  make(document);
+  const values::LargeDocument* const large = DocumentBody::lender_of(body);
+  const std::size_t shared = editor_.leftovers().shared_bytes();
+  if (const std::size_t more = shared - std::exchange(counted_bytes_, shared);
+      more > 0 && large != nullptr && large->loan() != nullptr)
+    large->loan()->keep_value([] {}, more);
+  DocumentBody::assign(body, std::move(document));
+  has_edited_ = true;
+}
+
+void Change::log(Bytes command, Bytes location, std::span<const std::string> more) {
+  if (!logs_edits_) return;
+  const std::string path = json_path::path_of(location);
+  std::vector<Bytes> words{command, key_.text, path};
+  words.insert(words.end(), more.begin(), more.end());
+  call_.effects().instead(words);
+}
+
+void Change::log_value(Bytes location, Value value, Bytes text) {
+  if (!logs_edits_) return;
+  const std::string written = text.empty() ? json_of(value) : "";
+  call_.effects().instead(
+      {"JSON.SET", key_.text, json_path::path_of(location), text.empty() ? written : text});
+  // valkey-json removes the expiry when the root is set.
+  if (location.empty() && has_expiry())
+    call_.effects().instead({"PEXPIREAT", key_.text, std::to_string(place_.entry()->expiry())});
+}
+
+void Change::set_root(Document document, Bytes text) {
+  log_value({}, document.root(), text);
+  has_edited_ = true;
+  if (!place_) return call_.db.insert(key_, make_entry(key_.text, std::move(document)));
+  values::Body& body = call_.db.writable(place_)->body();
+  if (DocumentBody::lender_of(body) == nullptr) {
+    const Document old = DocumentBody::take(body);
+    return DocumentBody::assign(body, std::move(document));
+  }
+  store::Entry* const other = make_entry({}, std::move(document));
+  std::swap(other->body(), body);
+  call_.db.dispose(other);
+}
+
+void Change::erase_key() {
+  call_.db.erase(std::exchange(place_, {}));
+  call_.effects().take_back();
+  call_.effects().instead({"DEL", key_.text});
+  has_edited_ = true;
+}
+
+void Change::replace(Bytes location, Value by) {
+  if (location.empty()) return set_root(Document(by));
+  edit([&](Document& document) { editor_.replace(document, location, by); });
+  log_value(location, by);
+}
+
+void Change::update(Bytes location, Value by) {
+  edit([&](Document& document) { editor_.replace(document, location, by); });
+  if (logs_edits_)
+    log(upper(call_.spec.name), location, std::array{std::string(call_.words.back())});
+}
+
+void Change::add_member(Bytes object, Value name, Value value) {
+  edit([&](Document& document) { editor_.add_member(document, object, name, value); });
+  if (logs_edits_) log_value(Location(object).append(name.bytes()), value);
+}
+
+// A JSON.DEL that empties the root would delete the key, so that case is logged in other ways.
+void Change::remove(Bytes location) {
+  Bytes parent = location;
+  const Value step = documents::take_last_step(parent);
+  if (step.is_int64()) {
+    const auto position = static_cast<std::size_t>(step.int64());
+    edit([&](Document& document) { editor_.splice(document, parent, position, 1, {}); });
+    return log("JSON.ARRPOP", parent, std::array{std::to_string(position)});
+  }
+  edit([&](Document& document) { editor_.remove_member(document, parent, step); });
+  root().count() == 0 ? log_value({}, root()) : log("JSON.DEL", location);
+}
+
+void Change::insert(Bytes array, std::size_t count, std::size_t position,
+                    std::span<const Document> elements) {
+  std::string encoded;
+  for (const Document& element : elements) encoded += element.root().bytes();
+  edit([&](Document& document) { editor_.splice(document, array, position, 0, encoded); });
+  if (!logs_edits_) return;
+  std::vector<std::string> words;
+  if (position < count) words.push_back(std::to_string(position));
+  for (const Document& element : elements) words.push_back(json_of(element.root()));
+  log(position < count ? "JSON.ARRINSERT" : "JSON.ARRAPPEND", array, words);
+}
+
+void Change::keep_range(Bytes array, std::size_t count, std::size_t begin, std::size_t end) {
+  if (begin >= end) return replace(array, Scalar::empty(Kind::array).value());
+  edit([&](Document& document) {
+    editor_.splice(document, array, end, count - end, {});
+    editor_.splice(document, array, 0, begin, {});
+  });
+  log("JSON.ARRTRIM", array, std::array{std::to_string(begin), std::to_string(end - 1)});
+}
+
+// The keyspace frees large values in the background, but only as the values of entries.
+void Change::dispose_of_leftovers() {
+  if (documents::Piece* const dropped = editor_.leftovers().take_dropped())
+    call_.db.dispose(
+        make_entry({}, Document::holding(Scalar::large(documents::kLargeArray, dropped))));
+}
+
+bool Change::finish(Bytes event) {
+  if (!has_edited_) return false;
+  dispose_of_leftovers();
+  call_.db.changed(key_, commands::EventKind::module, event);
+  return true;
+}
+
+void reply_counts(Call& call, const Path& path, const Counts& counts) {
+  if (!path.is_legacy) call.reply.array(counts.size());
+  for (const auto& count : std::span(counts).last(path.is_legacy ? 1 : counts.size()))
+    count ? call.reply.integer(static_cast<std::int64_t>(*count)) : call.reply.null();
+}
+
+}  // namespace banyan::json_commands

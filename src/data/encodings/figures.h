@@ -1,0 +1,56 @@
+// A value as a row of numbers and strings, which is how the modules of Redis save their types.
+// data/persist/value_module.h puts the RDB format around them.
+//
+// Threads   None.
+// Failure   A reader fails with corrupt or need_more.
+#pragma once
+
+#include <functional>
+#include <limits>
+#include <string>
+
+#include "base/hash.h"
+#include "base/result.h"
+
+namespace banyan::encodings {
+
+// A snapshot writes a big value in pieces. For each piece, the value goes through all its figures
+// again, and the writer calls only the functions whose text it writes now.
+class FigureWriter {
+ public:
+  static constexpr std::size_t kPageBytes = 64UL * 1024;
+  using AppendPage = std::function<void(std::string& to, std::size_t page)>;
+
+  virtual void number(std::uint64_t value) = 0;
+  virtual void real(double value) = 0;
+  virtual void text(const std::function<std::string()>& make) = 0;
+  // Writes one string of `size` bytes. All its pages but the last have kPageBytes.
+  virtual void pages(std::size_t size, const AppendPage& append) = 0;
+
+ protected:
+  ~FigureWriter() = default;
+};
+
+class FigureReader {
+ public:
+  virtual Result<std::uint64_t> number() = 0;
+  virtual Result<std::int64_t> signed_number() = 0;
+  virtual Result<double> real() = 0;
+  virtual Result<Bytes> text() = 0;  // valid until the next one
+  virtual std::unexpected<Error> corrupt(Bytes what) const = 0;
+  // For the hash tables of the value that is being loaded.
+  virtual HashSecret secret() const = 0;
+
+  template <class T>
+  Result<> number_into(T& to) {
+    TRY(const std::uint64_t value, number());
+    if (value > std::numeric_limits<T>::max()) return corrupt("a number is out of range");
+    to = static_cast<T>(value);
+    return {};
+  }
+
+ protected:
+  ~FigureReader() = default;
+};
+
+}  // namespace banyan::encodings

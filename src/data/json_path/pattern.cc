@@ -1,0 +1,34 @@
+#include "data/json_path/pattern.h"
+
+#include <fmt/core.h>
+#include <re2/re2.h>
+
+#include "data/documents/spelling.h"
+
+namespace banyan::json_path {
+
+Result<Pattern> Pattern::compile(Bytes spelling) {
+  if (spelling.size() > kPatternBytesMax)
+    return fail(fmt::format("a regular expression may have at most {} bytes", kPatternBytesMax));
+  RE2::Options options;
+  options.set_log_errors(false);
+  options.set_never_capture(true);
+  options.set_max_mem(1 << 20);
+  std::string room;
+  Pattern pattern;
+  pattern.compiled_ =
+      std::make_shared<RE2>(std::string(documents::unspell(spelling, room)), options);
+  if (!pattern.compiled_->ok())
+    return fail("invalid regular expression: " + pattern.compiled_->error());
+  return pattern;
+}
+
+bool Pattern::is_found_in(Bytes spelling) const {
+  std::string room;
+  const Bytes text = documents::unspell(spelling, room);
+  return compiled_->Match({text.data(), text.size()}, 0, text.size(), RE2::UNANCHORED, nullptr, 0);
+}
+
+std::size_t Pattern::size() const { return static_cast<std::size_t>(compiled_->ProgramSize()); }
+
+}  // namespace banyan::json_path

@@ -1,0 +1,179 @@
+#include "data/json_path/selector.h"
+
+#include "base/number.h"
+#include "data/documents/name_index.h"
+#include "data/documents/spelling.h"
+
+namespace banyan::json_path {
+
+namespace {
+
+using documents::Item;
+using documents::Items;
+using documents::Kind;
+using documents::Value;
+
+constexpr std::size_t kBytesPerWork = 16, kMatchWork = 16;
+
+std::partial_ordering order_of(Value a, Value b) {
+  if (a.kind() != b.kind() || a.is_container()) return std::partial_ordering::unordered;
+  if (a.is_integer() && b.is_integer()) return a.integer() <=> b.integer();
+  if (a.is(Kind::number)) return a.real() <=> b.real();
+  if (!a.is(Kind::string)) return a.tag() <=> b.tag();
+  std::string first, second;
+  return documents::unspell(a.spelling(), first) <=> documents::unspell(b.spelling(), second);
+}
+
+// Redis also treats a name that consists of digits as an index here.
+std::optional<std::uint64_t> index_in(Value step) {
+  if (step.is_int64()) return static_cast<std::uint64_t>(step.int64());
+  return parse_unsigned(step.spelling());
+}
+
+}  // namespace
+
+std::size_t clamp_index(std::int64_t index, std::size_t count) {
+  const auto end = static_cast<std::int64_t>(count);
+  return static_cast<std::size_t>(
+      std::clamp<std::int64_t>(index < 0 ? index + end : index, 0, end));
+}
+
+Result<Matches> Selector::run(Rest segments, bool locates) {
+  Search search{root_, locates, kMatchWork};
+  visit(search, root_, segments);
+  if (work_ == 0)
+    return fail(
+        "the path needs too much work for this document; use fewer '..', unions or filters");
+  return std::move(search.matches);
+}
+
+void Selector::visit(Search& search, Value value, Rest rest) {
+  if (rest.empty()) {
+    if (spend(search.work_per_match + search.location.size() / 4))
+      search.matches.push_back({value, search.location});
+    return;
+  }
+  if (!spend(1) || !value.is_container()) return;
+  const std::size_t alternatives = rest[0].alternatives;
+  for (const Segment& segment : rest.first(alternatives))
+    if (spend(1 + segment.name.size() / kBytesPerWork))
+      choose(search, value, segment, rest.subspan(alternatives));
+  if (rest[0].is_recursive) choose(search, value, {.kind = Segment::Kind::all}, rest);
+}
+
+void Selector::enter(Search& search, const Item& item, Rest rest) {
+  if (!item.value) return;
+  if (!search.locates) return visit(search, item.value, rest);
+  const std::size_t size = search.location.size();
+  documents::append_step(search.location, item);
+  if (spend((search.location.size() - size) / kBytesPerWork)) visit(search, item.value, rest);
+  search.location.resize(size);
+}
+
+void Selector::choose(Search& search, Value container, const Segment& segment, Rest rest) {
+  if (segment.kind >= Segment::Kind::all) {
+    for (const Item& item : Items(container)) {
+      if (work_ == 0) return;
+      if (segment.condition == nullptr || holds(*segment.condition, item.value, search.root))
+        enter(search, item, rest);
+    }
+  } else if (segment.kind == Segment::Kind::name) {
+    if (container.is(Kind::object)) enter(search, find_member(container, segment.name), rest);
+  } else if (container.is(Kind::array)) {
+    // As in Redis, an index before the beginning names the first element.
+    const std::size_t count = container.count(), start = clamp_index(segment.index, count);
+    if (segment.kind == Segment::Kind::index)
+      return enter(search, start < count ? item_at(container, start) : Item(), rest);
+    const std::size_t stop = clamp_index(segment.stop, count);
+    for (const Item& item : Items(container, start)) {
+      if (item.position >= stop || !spend(1)) return;
+      if ((item.position - start) % static_cast<std::size_t>(segment.step) == 0)
+        enter(search, item, rest);
+    }
+  }
+}
+
+// As in Redis, '$' in a nested filter names the value that the enclosing filter tests.
+Matches Selector::values_of(const Operand& operand, Value current, Value root) {
+  if (operand.constant.root()) return {{operand.constant.root(), {}}};
+  Search search{.root = operand.is_from_root ? root : current, .work_per_match = 4};
+  visit(search, search.root, operand.segments);
+  return std::move(search.matches);
+}
+
+// A comparison holds if it does for any pair of values, and '!=' is the opposite of '=='.
+bool Selector::holds(const Condition& condition, Value current, Value root) {
+  if (!spend(1)) return false;
+  const auto part_holds = [&](const Condition* part) { return holds(*part, current, root); };
+  if (condition.kind == Condition::Kind::any)
+    return std::ranges::any_of(condition.parts, part_holds);
+  if (condition.kind == Condition::Kind::all)
+    return std::ranges::all_of(condition.parts, part_holds);
+  const Matches lefts = values_of(condition.left, current, root);
+  if (condition.kind == Condition::Kind::exists) return !lefts.empty();
+  const bool is_negated = condition.kind == Condition::Kind::unequal;
+  for (const Match& right : values_of(condition.right, current, root)) {
+    for (const Match& left : lefts) {
+      if (!spend(1)) return false;
+      if (compares(condition, left.value, right.value)) return !is_negated;
+    }
+  }
+  return is_negated;
+}
+
+bool Selector::compares(const Condition& condition, Value left, Value right) {
+  using enum Condition::Kind;
+  if (left.kind() != right.kind()) return false;
+  if (condition.kind == matches) {
+    if (!left.is(Kind::string)) return false;
+    const std::optional<Pattern>& pattern =
+        condition.pattern ? condition.pattern : pattern_in(right);
+    return pattern && spend(left.text_size() * pattern->size() / kBytesPerWork) &&
+           pattern->is_found_in(left.spelling());
+  }
+  if (!spend((left.text_size() + right.text_size()) / kBytesPerWork)) return false;
+  if (condition.kind == equal || condition.kind == unequal) return are_equal(left, right, false);
+  const std::partial_ordering order = order_of(left, right);
+  if (order == 0) return condition.kind == at_most || condition.kind == at_least;
+  return condition.kind == less || condition.kind == at_most ? order < 0 : order > 0;
+}
+
+// A string of the document that is not a valid expression matches nothing.
+const std::optional<Pattern>& Selector::pattern_in(Value string) {
+  constexpr std::size_t kKeptMax = 32, kWorkPerInstruction = 16, kRefusalWork = 50'000;
+  if (patterns_.size() > kKeptMax) patterns_.clear();
+  const auto [known, is_new] = patterns_.try_emplace(string.spelling());
+  spend(string.text_size() / kBytesPerWork);
+  if (is_new) {
+    const Result<Pattern> compiled = Pattern::compile(string.spelling());
+    spend(compiled ? compiled->size() * kWorkPerInstruction : kRefusalWork);
+    if (compiled) known->second = *compiled;
+  }
+  return known->second;
+}
+
+bool is_changed_before(Bytes a, Bytes b) {
+  while (!a.empty() && !b.empty()) {
+    const Value first = documents::take_step(a), second = documents::take_step(b);
+    if (first.bytes() == second.bytes()) continue;
+    const std::optional<std::uint64_t> i = index_in(first), j = index_in(second);
+    if (i == j) return order_of(first, second) < 0;
+    return i && j ? *i > *j : !i;
+  }
+  return !a.empty();
+}
+
+void keep_outermost(Matches& matches) {
+  if (matches.size() < 2) return;
+  std::ranges::sort(matches, is_changed_before, &Match::location);
+  Bytes outer = matches.back().location;
+  for (auto match = matches.rbegin(); match != matches.rend(); ++match) {
+    if (match->location.size() > outer.size() && match->location.starts_with(outer))
+      match->value = {};
+    else
+      outer = match->location;
+  }
+  std::erase_if(matches, [](const Match& match) { return !match.value; });
+}
+
+}  // namespace banyan::json_path

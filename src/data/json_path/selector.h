@@ -1,0 +1,74 @@
+// Selector: finds the values of one document that paths match.
+//
+// Vocabulary   *Work* is counted in visits to values. Comparisons, regular expressions and the
+//              memory for matches count in proportion. A selector has a fixed allowance and more
+//              for each byte of its document. That is enough to search any document several times,
+//              but not for a path whose cost multiplies, such as $..*..*..* on a deep document.
+// Invariants   Work does not depend on time, or on how the document lies in memory.
+// Threads      None.
+// Failure      When the work is used up, the result is an error, and never a part of the matches.
+#pragma once
+
+#include <map>
+
+#include "data/json_path/path.h"
+
+namespace banyan::json_path {
+
+inline constexpr std::size_t kWorkAllowed = 4'000'000, kWorkPerByte = 16;
+
+struct Match {
+  documents::Value value;
+  documents::Location location;  // only from locate()
+};
+using Matches = std::vector<Match>;
+
+class Selector {
+ public:
+  using Rest = std::span<const Segment>;
+
+  explicit Selector(documents::Value root)
+      : root_(root), work_(kWorkAllowed + kWorkPerByte * root.text_size()) {}
+
+  Result<Matches> select(Rest segments) { return run(segments, false); }
+  Result<Matches> locate(Rest segments) { return run(segments, true); }
+
+ private:
+  using Value = documents::Value;
+  // The evaluation of a path, or of an operand in a filter.
+  struct Search {
+    Value root;
+    bool locates = false;
+    std::size_t work_per_match = 1;
+    documents::Location location = {};
+    Matches matches = {};
+  };
+
+  Result<Matches> run(Rest segments, bool locates);
+  bool spend(std::size_t work) {
+    work_ -= std::min(work, work_);
+    return work_ > 0;
+  }
+  void visit(Search& search, Value value, Rest rest);
+  void enter(Search& search, const documents::Item& item, Rest rest);
+  void choose(Search& search, Value container, const Segment& segment, Rest rest);
+  Matches values_of(const Operand& operand, Value current, Value root);
+  bool holds(const Condition& condition, Value current, Value root);
+  bool compares(const Condition& condition, Value left, Value right);
+  const std::optional<Pattern>& pattern_in(Value string);
+
+  Value root_;
+  std::size_t work_;
+  std::map<Bytes, std::optional<Pattern>> patterns_;  // that the document itself supplies
+};
+
+// A negative index counts from the end. The result is limited to the range from 0 to `count`.
+std::size_t clamp_index(std::int64_t index, std::size_t count);
+
+// Compares locations in the order in which Redis changes them, so that no change moves a later
+// one: descendants precede their ancestors, and higher indexes precede lower ones.
+bool is_changed_before(Bytes a, Bytes b);
+// Puts the matches into that order, and removes those that lie within others.
+void keep_outermost(Matches& matches);
+
+}  // namespace banyan::json_path
