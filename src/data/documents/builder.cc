@@ -11,6 +11,15 @@ void Builder::put(Bytes encoded) {
   size_ += encoded.size();
 }
 
+void Builder::reals(std::span<const double> elements) {
+  const EncodedReals encoded = encode_reals(room(elements.size() * kWordValueBytes), elements);
+  size_ += encoded.bytes;
+  open_.count += elements.size();
+  open_.numbers += elements.size();
+  open_.text += encoded.text + elements.size();
+  open_.widest = std::max(open_.widest, encoded.widest);
+}
+
 void Builder::add_large(Document large) {
   put(large.root().bytes());
   end_value(large.root().text_size());

@@ -21,6 +21,7 @@ class Builder {
   void integer(std::int64_t value) { end_number(encode_integer(room(kWordValueBytes), value)); }
   void natural(std::uint64_t value) { end_number(encode_unsigned(room(kWordValueBytes), value)); }
   void real(double value) { end_number(encode_real(room(kWordValueBytes), value)); }
+  void reals(std::span<const double> elements);  // at most kRealsMax
   void string(Bytes spelling) {
     if (spelling.size() > kFlatBytesMax) [[unlikely]]
       return add_large(Document::of_spelling(spelling));

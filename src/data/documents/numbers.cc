@@ -48,15 +48,21 @@ struct Decimal {
 };
 
 // Two decimal numbers of at most 15 digits never have the same double. So if such a number gives
-// the value back, it is the shortest, and the general algorithm is not needed.
+// the value back, it is the shortest but for trailing zeros, and the general algorithm is not
+// needed. Returns 0 if there is none with this scale.
+[[gnu::always_inline]] inline std::uint64_t digits_at(double magnitude, unsigned scale) {
+  const double power = kRealPowers[scale], scaled = magnitude * power;
+  if (scaled >= 1e15) return 0;
+  const std::int64_t digits = (static_cast<std::int64_t>(scaled * 2) + 1) >> 1;
+  return static_cast<double>(digits) / power == magnitude ? static_cast<std::uint64_t>(digits) : 0;
+}
+
 std::optional<Decimal> short_decimal(double magnitude) {
-  if (magnitude >= 1e13) return std::nullopt;
+  if (magnitude == 0) return Decimal{0, 1};
   const int bits = static_cast<int>(std::bit_cast<std::uint64_t>(magnitude) >> 52) - 1022;
-  const int scale = std::min<int>(14 - (bits * 1233 >> 12), kScaleMax);
-  const double power = kRealPowers[static_cast<unsigned>(scale)];
-  const std::int64_t digits = (static_cast<std::int64_t>(magnitude * power * 2) + 1) / 2;
-  if (static_cast<double>(digits) / power != magnitude) return std::nullopt;
-  Decimal found{static_cast<std::uint64_t>(digits), digits == 0 ? 1 : scale};
+  const int scale = std::clamp<int>(14 - (bits * 1233 >> 12), 1, kScaleMax);
+  Decimal found{digits_at(magnitude, static_cast<unsigned>(scale)), scale};
+  if (found.digits == 0) return std::nullopt;
   found.drop_zeros<8>();
   found.drop_zeros<4>();
   found.drop_zeros<2>();
@@ -171,6 +177,39 @@ std::size_t encode_real(char* to, double value) {
   *to = kDouble;
   store_to(to + 1, value);
   return kWordValueBytes;
+}
+
+// Neighbours tend to have as many digits, so the scale of an earlier one is tried first. The first
+// loop writes to fixed places, which lets the processor work on several numbers at once.
+EncodedReals encode_reals(char* to, std::span<const double> values) {
+  char words[kRealsMax][16];
+  std::size_t loose = 0, widest = 0, text = 0;
+  unsigned usual_scale = 1;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    unsigned scale = usual_scale;
+    std::uint64_t digits = digits_at(std::fabs(values[i]), scale);
+    std::size_t bytes = 0;
+    if (digits != 0 && !needs_exponent(digits, scale)) [[likely]] {
+      for (; digits % 10 == 0 && scale > 1; digits /= 10) --scale;
+      const std::int64_t sign = std::bit_cast<std::int64_t>(values[i]) >> 63 | 1;
+      bytes = encode_decimal(words[i], static_cast<std::int64_t>(digits) * sign, scale);
+      text += std::max(digit_count(digits), scale + 1) + 1 + (sign < 0);
+    } else {
+      bytes = encode_real(words[i], values[i]);
+      text += number_text_size(words[i]);
+      if (tag_at(words[i]) >= kDecimal) usual_scale = scale_of(tag_at(words[i]));
+    }
+    loose += bytes;
+    widest = std::max(widest, bytes);
+  }
+  const bool is_even = widest * values.size() <= loose + loose / 4;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    const Tag tag = tag_at(words[i]);
+    store_to(to + 1, load<std::uint64_t>(words[i] + 1));
+    *to = static_cast<char>(is_even ? tag + widest - kBytesByTag[tag] : std::size_t{tag});
+    to += is_even ? widest : kBytesByTag[tag];
+  }
+  return {is_even ? widest * values.size() : loose, widest, text};
 }
 
 void widen_number(char* to, const char* number, std::size_t bytes) {

@@ -9,6 +9,7 @@
 #include <bit>
 #include <optional>
 
+#include <span>
 #include "base/bytes.h"
 #include "data/documents/tags.h"
 
@@ -27,6 +28,13 @@ inline std::size_t encode_integer(char* to, std::int64_t value) {
 }
 std::size_t encode_unsigned(char* to, std::uint64_t value);
 std::size_t encode_real(char* to, double value);
+// Encodes up to kRealsMax reals one after the other, faster than single calls would. They get one
+// width, unless that wastes much memory.
+inline constexpr std::size_t kRealsMax = 256;
+struct EncodedReals {
+  std::size_t bytes = 0, widest = 0, text = 0;
+};
+EncodedReals encode_reals(char* to, std::span<const double> values);
 // Encodes a number again, as a value of `bytes` bytes. That must be at least its present size.
 void widen_number(char* to, const char* number, std::size_t bytes);
 

@@ -160,6 +160,20 @@ class Parser::Readers {
     if (type == Type::UINT64) return number_unsigned(element.get_uint64().value_unsafe());
     return type == Type::NULL_VALUE && null();
   }
+  // Takes several reals in a row, as vectors have them. Returns false if it has taken none.
+  [[gnu::flatten, gnu::noinline]] bool add_reals(simdjson::dom::array::iterator& from,
+                                                 simdjson::dom::array::iterator end) {
+    if (options_->precision) return false;
+    double reals[kRealsMax];
+    std::size_t count = 0;
+    auto at = from;
+    for (; count < kRealsMax && at != end && (*at).type() == simdjson::dom::element_type::DOUBLE;
+         ++at)
+      reals[count++] = (*at).get_double().value_unsafe();
+    builder_.reals({reals, count});
+    from = at;
+    return count > 0;
+  }
   // Only the first item can continue an earlier section, and only the last can be unfinished.
   template <Kind kKind, class Container>
   [[gnu::noinline]] bool add_items(Container items, std::size_t continued, std::size_t unfinished) {
@@ -172,6 +186,7 @@ class Parser::Readers {
         value = at.value();
       } else {
         value = *at;
+        if (value.type() == simdjson::dom::element_type::DOUBLE && add_reals(at, end)) continue;
       }
       ++at;
       if (!add(value, inner, unfinished != 0 && at == end ? unfinished - 1 : 0)) return false;
