@@ -210,9 +210,15 @@ bool Catalog::is_unfinished(const SegmentEntry& segment) const {
   return is_recent && !is_described(segment.backup);
 }
 
+// A segment that was abandoned, or that belongs to a removed backup, is never chosen.
+static bool may_be_chosen(const Catalog& catalog, const SegmentEntry& entry) {
+  return entry.backup != 0 && !catalog.is_unfinished(entry) &&
+         catalog.mark_of(entry.backup) != Mark::expired;
+}
+
 const SegmentEntry* Catalog::find_serving(std::optional<UnixMs> time) const {
   for (auto entry = segments.rbegin(); entry != segments.rend(); ++entry)
-    if (entry->backup != 0 && !is_unfinished(*entry) && mark_of(entry->backup) != Mark::expired &&
+    if (may_be_chosen(*this, *entry) &&
         (!time || (*time >= entry->serves.from && *time <= entry->serves.to)))
       return &*entry;
   return nullptr;
@@ -294,11 +300,17 @@ std::vector<TimeRange> Catalog::ranges() const {
   std::vector<TimeRange> all;
   std::uint64_t unbroken_from = 0, previous = 0;
   for (const SegmentEntry& entry : segments) {
-    if (!check_segment(entry)) continue;
-    if (std::exchange(previous, entry.last) + 1 != entry.number) unbroken_from = entry.number;
+    const bool is_whole = check_segment(entry).has_value();
+    if (is_whole && std::exchange(previous, entry.last) + 1 != entry.number)
+      unbroken_from = entry.number;
+    if (entry.serves.to == 0) continue;
     const auto needed = first_segments.find(entry.backup);
-    if (entry.serves.to == 0 || needed == first_segments.end() || needed->second < unbroken_from)
+    if (!is_whole || needed == first_segments.end() || needed->second < unbroken_from) {
+      // Where two segments serve a time, a restore takes the later one, even if it is unusable.
+      if (may_be_chosen(*this, entry) && !all.empty() && entry.serves.from > all.back().from)
+        all.back().to = std::min(all.back().to, entry.serves.from - 1);
       continue;
+    }
     if (!all.empty() && entry.serves.from >= all.back().from && entry.serves.from <= all.back().to)
       all.back().to = std::max(all.back().to, entry.serves.to);
     else

@@ -95,6 +95,13 @@ TEST(Catalog, a_missing_segment_ends_the_times_until_the_next_backup) {
                                                           "log/000000000007-* is missing"}));
 }
 
+TEST(Catalog, the_last_listed_time_is_not_one_of_a_damaged_segment) {
+  Catalog catalog = test_catalog({{1, 1}}, 3);
+  catalog.damaged_segments.insert(catalog.segments.back().object.name);
+  ASSERT_EQ(catalog.ranges(), (std::vector<TimeRange>{{1000, 2999}}));
+  EXPECT_EQ(catalog.find_serving(2999), &catalog.segments[1]);
+}
+
 TEST(Catalog, a_missing_description_is_a_problem_unless_it_was_never_stored_or_has_expired) {
   Catalog catalog = test_catalog({{1, 1}, {3, 3}, {5, 5}}, 5);
   catalog.backups = {catalog.backups[1]};
