@@ -37,12 +37,12 @@ Result<Matches> Change::open_targets(const Path& path, Kind kind) {
 
 // One short command can add a value in many places, so admission alone does not protect maxmemory.
 Result<> Change::check_size(std::size_t added, std::size_t removed) const {
-  if (added <= removed || !call_.session.is_client()) return {};
-  const std::size_t growth = added - removed;
-  if ((place_ ? root().text_size() : 0) + growth > documents::kTextBytesMax)
+  if (!call_.session.is_client()) return {};
+  const std::size_t before = place_ ? root().text_size() : 0;
+  if (before - std::min(before, removed) + added > std::max(before, documents::kTextBytesMax))
     return fail(
         fmt::format("a document may have at most {} MiB of text", documents::kTextBytesMax >> 20));
-  if (growth > call_.db.context().memory_limit)
+  if (added > call_.db.context().memory_limit)
     return fail(Errc::oom, "the document would need more memory than 'maxmemory' allows");
   return {};
 }

@@ -36,8 +36,7 @@ Result<> inspect(Call& call, const Inspection& how, const std::function<void(Val
     reply(matches[0].value);
     return {};
   }
-  if (std::size_t room = reply_bytes_max(root); how.reads_content)
-    TRY_DO(claim_room(room, matches));
+  if (std::size_t room = bytes_allowed(root); how.reads_content) TRY_DO(claim_room(room, matches));
   call.reply.array(matches.size());
   for (const Match& match : matches) fits(match) ? reply(match.value) : call.reply.null();
   return {};

@@ -45,7 +45,7 @@ Result<Matches> select_for_reply(Value root, const Path& path) {
   TRY(Matches matches, Selector(root).select(path.segments));
   if (path.is_legacy && matches.size() > 1) matches.resize(1);
   if (matches.size() > 1) {
-    std::size_t room = reply_bytes_max(root);
+    std::size_t room = bytes_allowed(root);
     TRY_DO(claim_room(room, matches));
   }
   return matches;
@@ -72,7 +72,7 @@ Result<> reply_written(Call& call, const documents::LayoutWriter& writer) {
 
 Result<> get_expanded(Call& call, Value root, const GetRequest& request,
                       std::span<const Matches> found) {
-  std::size_t room = reply_bytes_max(root);
+  std::size_t room = bytes_allowed(root);
   call.reply.array(found.size());
   for (const Matches& matches : found) {
     TRY_DO(claim_room(room, matches));
@@ -111,7 +111,7 @@ Result<> get_with_options(Call& call, Value root, const GetRequest& request) {
     is_legacy &= path.is_legacy;
   }
   if (request.format != Format::string) return get_expanded(call, root, request, found);
-  documents::LayoutWriter writer(request.layout, reply_bytes_max(root));
+  documents::LayoutWriter writer(request.layout, bytes_allowed(root));
   std::set<Bytes> seen;
   std::string room;
   if (found.size() > 1) writer.open('{');

@@ -35,8 +35,6 @@ Result<Format> format_arg(const Call& call, std::size_t i, Format usual) {
   return format;
 }
 
-std::size_t reply_bytes_max(Value root) { return (std::size_t{64} << 20) + 16 * root.text_size(); }
-
 std::unexpected<Error> reply_too_long() {
   return fail("the reply would be longer than 64 MiB plus 16 times the document");
 }

@@ -14,9 +14,6 @@ enum class Format : std::uint8_t { string, strings, expand_scalars, expand };
 // `usual` is the one of the first two formats that the command has.
 Result<Format> format_arg(const Call& call, std::size_t i, Format usual);
 
-// Matches can repeat and contain each other, and white space can be of any length. A reply may
-// therefore have only a multiple of the size of its document.
-std::size_t reply_bytes_max(Value root);
 std::unexpected<Error> reply_too_long();
 // Subtracts the text of the matches from `room`.
 Result<> claim_room(std::size_t& room, std::span<const Match> matches);

@@ -127,7 +127,7 @@ Result<> json_strappend(Call& call) {
     copied += target.value.text_size() + repeats[target.location]++ * suffix.root().text_size();
   }
   TRY_DO(change.check_size(added));
-  if (copied > reply_bytes_max(change.root()))
+  if (copied > bytes_allowed(change.root()))
     return fail("the path names the same strings too often");
   Counts lengths(targets.size());
   std::string joined, room;

@@ -73,6 +73,26 @@ Result<> find_places(Value root, const Path& path, const SetOptions& options, As
   return {};
 }
 
+// Returns the bytes of all locations that a merge visits, and may log.
+std::size_t merge_work(Value patch, std::size_t location_bytes) {
+  std::size_t work = location_bytes;
+  if (patch.is(Kind::object))
+    for (const Item& member : Items(patch))
+      work += merge_work(member.value, location_bytes + member.name.size());
+  return work;
+}
+
+Result<> check_merge_work(const Assignment& assignment, Value root) {
+  const Value patch = assignment.value.root();
+  const std::size_t own = merge_work(patch, 0), per_byte = merge_work(patch, 1) - own;
+  std::size_t work = 0;
+  for (const Match& match : assignment.matches)
+    if ((work += own + per_byte * match.location.size()) >
+        bytes_allowed(root) + bytes_allowed(patch))
+      return fail("the merge needs too much work; use a smaller patch or shorter names");
+  return {};
+}
+
 // Opens the key, and reads the path and the value that begin at word `at`.
 Result<Assignment> prepare(Call& call, Change& change, std::size_t at, const SetOptions& options) {
   TRY_DO(change.open());
@@ -90,14 +110,25 @@ Result<Assignment> prepare(Call& call, Change& change, std::size_t at, const Set
     return to;
   }
   TRY_DO(find_places(root, path, options, to));
+  if (options.merges) TRY_DO(check_merge_work(to, root));
   const bool adds = !to.new_name.empty();
   const std::size_t levels = depth_of(to.value.root()) + adds;
   for (const Match& match : to.matches) {
     to.is_too_deep |= !change.fits(match.location, levels);
     to.added_bytes += size + (adds ? Value(to.new_name.data()).text_size() + 2 : 0);
-    if (!adds && !options.merges) to.removed_bytes += match.value.text_size();
+    const bool is_repeated =
+        &match != to.matches.data() && (&match - 1)->location == match.location;
+    if (!adds && !options.merges && !is_repeated) to.removed_bytes += match.value.text_size();
   }
   return to;
+}
+
+// Returns true if the patch contains no deletion, so that it is its own result on an empty object.
+bool only_adds(Value patch) {
+  if (!patch.is(Kind::object)) return !patch.is(Kind::null);
+  for (const Item& member : Items(patch))
+    if (!only_adds(member.value)) return false;
+  return true;
 }
 
 // Applies a merge patch to the value at the location, which exists.
@@ -105,20 +136,19 @@ void merge(Change& change, Location& location, Value patch) {
   const Scalar empty = Scalar::empty(Kind::object);
   if (!patch.is(Kind::object)) return change.replace(location, patch);
   if (!value_at(change.root(), location).is(Kind::object)) change.replace(location, empty.value());
-  const std::size_t size = location.size();
+  const Location object = location;
   for (const Item& member : Items(patch)) {
     location += member.name.bytes();
     const bool exists = static_cast<bool>(value_at(change.root(), location));
-    const bool is_object = member.value.is(Kind::object);
     if (member.value.is(Kind::null)) {
       if (exists) change.remove(location);
+    } else if (!exists && only_adds(member.value)) {
+      change.add_member(object, member.name, member.value);
     } else {
-      if (!exists)
-        change.add_member(Bytes(location).substr(0, size), member.name,
-                          is_object ? empty.value() : member.value);
-      if (exists || is_object) merge(change, location, member.value);
+      if (!exists) change.add_member(object, member.name, empty.value());
+      merge(change, location, member.value);
     }
-    location.resize(size);
+    location.resize(object.size());
   }
 }
 

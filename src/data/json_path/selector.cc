@@ -13,7 +13,7 @@ using documents::Items;
 using documents::Kind;
 using documents::Value;
 
-constexpr std::size_t kBytesPerWork = 16, kMatchWork = 16;
+constexpr std::size_t kBytesPerWork = 16, kMatchWork = 8;
 
 std::partial_ordering order_of(Value a, Value b) {
   if (a.kind() != b.kind() || a.is_container()) return std::partial_ordering::unordered;
@@ -49,6 +49,7 @@ Result<Matches> Selector::run(Rest segments, bool locates) {
 
 void Selector::visit(Search& search, Value value, Rest rest) {
   if (rest.empty()) {
+    if (search.matches.size() == matches_max_) work_ = 0;
     if (spend(search.work_per_match + search.location.size() / 4))
       search.matches.push_back({value, search.location});
     return;
@@ -56,8 +57,7 @@ void Selector::visit(Search& search, Value value, Rest rest) {
   if (!spend(1) || !value.is_container()) return;
   const std::size_t alternatives = rest[0].alternatives;
   for (const Segment& segment : rest.first(alternatives))
-    if (spend(1 + segment.name.size() / kBytesPerWork))
-      choose(search, value, segment, rest.subspan(alternatives));
+    if (spend(1)) choose(search, value, segment, rest.subspan(alternatives));
   if (rest[0].is_recursive) choose(search, value, {.kind = Segment::Kind::all}, rest);
 }
 
@@ -78,7 +78,9 @@ void Selector::choose(Search& search, Value container, const Segment& segment, R
         enter(search, item, rest);
     }
   } else if (segment.kind == Segment::Kind::name) {
-    if (container.is(Kind::object)) enter(search, find_member(container, segment.name), rest);
+    if (container.is(Kind::object) && segment.name.size() < container.text_size() &&
+        spend(segment.name.size() / kBytesPerWork))
+      enter(search, find_member(container, segment.name), rest);
   } else if (container.is(Kind::array)) {
     // As in Redis, an index before the beginning names the first element.
     const std::size_t count = container.count(), start = clamp_index(segment.index, count);
@@ -96,7 +98,7 @@ void Selector::choose(Search& search, Value container, const Segment& segment, R
 // As in Redis, '$' in a nested filter names the value that the enclosing filter tests.
 Matches Selector::values_of(const Operand& operand, Value current, Value root) {
   if (operand.constant.root()) return {{operand.constant.root(), {}}};
-  Search search{.root = operand.is_from_root ? root : current, .work_per_match = 4};
+  Search search{.root = operand.is_from_root ? root : current};
   visit(search, search.root, operand.segments);
   return std::move(search.matches);
 }

@@ -15,7 +15,9 @@
 
 namespace banyan::json_path {
 
-inline constexpr std::size_t kWorkAllowed = 4'000'000, kWorkPerByte = 16;
+inline constexpr std::size_t kWorkAllowed = 4'000'000, kWorkPerByte = 8;
+// A path may have this many more matches than its document can have values.
+inline constexpr std::size_t kExtraMatchesMax = 250'000;
 
 struct Match {
   documents::Value value;
@@ -28,7 +30,9 @@ class Selector {
   using Rest = std::span<const Segment>;
 
   explicit Selector(documents::Value root)
-      : root_(root), work_(kWorkAllowed + kWorkPerByte * root.text_size()) {}
+      : root_(root),
+        work_(kWorkAllowed + kWorkPerByte * root.text_size()),
+        matches_max_(kExtraMatchesMax + root.text_size() / 2) {}
 
   Result<Matches> select(Rest segments) { return run(segments, false); }
   Result<Matches> locate(Rest segments) { return run(segments, true); }
@@ -58,7 +62,7 @@ class Selector {
   const std::optional<Pattern>& pattern_in(Value string);
 
   Value root_;
-  std::size_t work_;
+  std::size_t work_, matches_max_;
   std::map<Bytes, std::optional<Pattern>> patterns_;  // that the document itself supplies
 };
 

@@ -1,0 +1,93 @@
+#include "data/json_path/selector.h"
+
+#include <gtest/gtest.h>
+
+#include "data/documents/parser.h"
+#include "data/documents/text.h"
+
+namespace banyan::json_path {
+namespace {
+
+constexpr Bytes kShop =
+    R"({"n":0,"l":[0,1,2,3,4],"a b":{"é":1,"q\"'":2},"limit":2,"like":"^p","items":[
+    {"n":1,"s":"pen","tags":["x","y"]},{"n":2.0,"s":"Ink\n","on":true},{"n":3,"s":null,"tags":["x","y"]}]})";
+
+std::string found(Bytes text, Bytes json = kShop) {
+  const documents::Document document = *documents::Parser({1, 2}).parse(json);
+  const Result<Path> path = parse_path(text);
+  if (!path) return path.error().describe();
+  const Result<Matches> matches = Selector(document.root()).locate(path->segments);
+  if (!matches) return matches.error().describe();
+  std::string all;
+  for (const Match& match : *matches) {
+    EXPECT_EQ(value_at(document.root(), match.location).data(), match.value.data());
+    all += (all.empty() ? "" : " ") + json_of(match.value);
+  }
+  return all;
+}
+
+std::string repeated(Bytes text, std::size_t times) {
+  std::string all;
+  while (times-- > 0) all += text;
+  return all;
+}
+
+TEST(JsonPath, segments_select_in_the_order_of_redis) {
+  const std::pair<Bytes, Bytes> cases[] = {{"l[1]", "1"},
+                                           {".l[-1]", "4"},
+                                           {"['l'].[2]", "2"},
+                                           {"$.l[5]", ""},
+                                           {"$.l[-9]", "0"},
+                                           {"$.l[ 3, 0,3]", "3 0 3"},
+                                           {"$.l[1:3]", "1 2"},
+                                           {"$.l[-2:]", "3 4"},
+                                           {"$.l[::2]", "0 2 4"},
+                                           {"$.l[3:99999999999999999999]", "3 4"},
+                                           {"$..n", "0 1 2.0 3"},
+                                           {"$['a b'].é", "1"},
+                                           {R"($["a b"]['q"\''])", "2"},
+                                           {"$['a b'].*", "1 2"},
+                                           {"$.n.*", ""},
+                                           {"$.l.0", ""}};
+  for (const auto& [path, expected] : cases) EXPECT_EQ(found(path), expected) << path;
+}
+
+TEST(JsonPath, filters_test_each_item) {
+  const std::pair<std::string, Bytes> cases[] = {{"@.n==2", "2.0"},
+                                                 {"@.n>$.limit", "3"},
+                                                 {"@.n<=2.5", "1 2.0"},
+                                                 {"@.on", "2.0"},
+                                                 {"@.on!=true", "1 3"},
+                                                 {"@.s==null", "3"},
+                                                 {"@.s<'Ink!'", "2.0"},
+                                                 {"@.s>1", ""},
+                                                 {"@.tags[*]=='y'", "1 3"},
+                                                 {"@.tags==$.items[0].tags", "1 3"},
+                                                 {"@.n==1||@.n>1&&@.on", "1 2.0"},
+                                                 {"(@.n==1||@.n>1)&&@.on", "2.0"},
+                                                 {R"(@.s=~'(?i)^ink\\s')", "2.0"},
+                                                 {"@.s=~$.like", "1"},
+                                                 {"@.tags[?@=='x']", "1 3"}};
+  for (const auto& [filter, expected] : cases)
+    EXPECT_EQ(found("$.items[?(" + filter + ")].n"), expected) << filter;
+}
+
+TEST(JsonPath, an_error_has_its_position) {
+  EXPECT_TRUE(found("$.l[1").ends_with("position 5: expected ']'"));
+  for (const Bytes text :
+       {"", "$.", "$..", "$[]", "$['a]", "$[::0]", "$[?(@>)]", "$.a b", "$['\\n']", "\xff"})
+    EXPECT_TRUE(found(text).starts_with("invalid path")) << text;
+  EXPECT_TRUE(found("$[?@=~'(']").starts_with("invalid regular expression"));
+}
+
+TEST(JsonPath, a_path_has_limits) {
+  EXPECT_TRUE(found("$[?" + repeated("(", 100'000)).ends_with("64 nested parentheses"));
+  EXPECT_TRUE(found("$" + repeated("[?@", 100'000)).ends_with("8 nested filters"));
+  EXPECT_TRUE(found("$[" + repeated("0,", 100'000)).ends_with("65536 parts"));
+  const std::string deep = repeated("[", 100) + repeated("]", 100);
+  EXPECT_TRUE(found("$" + repeated("..*", 10), deep).contains("too much work"));
+  EXPECT_EQ(found("$[?@=~'^(a+)+$']", "[\"" + repeated("a", 5000) + "b\"]"), "");
+}
+
+}  // namespace
+}  // namespace banyan::json_path
