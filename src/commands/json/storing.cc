@@ -86,10 +86,9 @@ Result<> check_merge_work(const Assignment& assignment, Value root) {
   const Value patch = assignment.value.root();
   const std::size_t own = merge_work(patch, 0), per_byte = merge_work(patch, 1) - own;
   std::size_t work = 0;
-  for (const Match& match : assignment.matches)
-    if ((work += own + per_byte * match.location.size()) >
-        bytes_allowed(root) + bytes_allowed(patch))
-      return fail("the merge needs too much work; use a smaller patch or shorter names");
+  for (const Match& match : assignment.matches) work += own + per_byte * match.location.size();
+  if (work > bytes_allowed(root) + bytes_allowed(patch))
+    return fail("the merge needs too much work; use a smaller patch or shorter names");
   return {};
 }
 

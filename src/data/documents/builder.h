@@ -1,7 +1,7 @@
 // Builder: makes a document from the events of a parser.
 //
 // Invariants   The events must form one value, and strings must be valid UTF-8. The parser limits
-//              the depth. If a name is repeated, the member keeps its first place and its last value.
+//              the depth. A repeated name keeps its first place and its last value.
 // Threads      None.
 // Failure      None. A builder can be destroyed or cleared in the middle of a value.
 #pragma once

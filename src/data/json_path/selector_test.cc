@@ -10,7 +10,8 @@ namespace {
 
 constexpr Bytes kShop =
     R"({"n":0,"l":[0,1,2,3,4],"a b":{"é":1,"q\"'":2},"limit":2,"like":"^p","items":[
-    {"n":1,"s":"pen","tags":["x","y"]},{"n":2.0,"s":"Ink\n","on":true},{"n":3,"s":null,"tags":["x","y"]}]})";
+    {"n":1,"s":"pen","tags":["x","y"]},{"n":2.0,"s":"Ink\n","on":true},
+    {"n":3,"s":null,"tags":["x","y"]}]})";
 
 std::string found(Bytes text, Bytes json = kShop) {
   const documents::Document document = *documents::Parser({1, 2}).parse(json);
