@@ -147,11 +147,12 @@ void find_patterns(const CommandFacts& facts, std::span<const Bytes> words,
 }
 
 bool is_harmless(const CommandFacts& facts) {
-  static constexpr Bytes kNames[] = {
-      "acl|cat",       "acl|dryrun",     "acl|genpass", "acl|getuser", "acl|list",
-      "acl|users",     "acl|whoami",     "config|get",  "echo",        "function|dump",
-      "function|list", "function|stats", "info",        "lastsave",    "ping",
-      "role",          "script|exists",  "script|load", "script|show", "time"};
+  static constexpr Bytes kNames[] = {"acl|cat",  "acl|dryrun",    "acl|genpass",   "acl|getuser",
+                                     "acl|list", "acl|users",     "acl|whoami",    "config|get",
+                                     "echo",     "function|dump", "function|list", "function|stats",
+                                     "info",     "lastsave",      "module|list",   "ping",
+                                     "role",     "script|exists", "script|load",   "script|show",
+                                     "time"};
   return facts.name.starts_with("command|") || facts.name.starts_with("pubsub|") ||
          facts.name.ends_with("|help") || std::ranges::count(kNames, facts.name) > 0;
 }

@@ -10,6 +10,7 @@
 #include "commands/command_replies.h"
 #include "commands/help.h"
 #include "commands/registry.h"
+#include "resp/modules.h"
 
 namespace banyan::commands {
 namespace {
@@ -71,8 +72,10 @@ bool passes(const CommandSpec& spec, Filter filter, Bytes text) {
   switch (filter) {
     case Filter::none:
       return true;
-    case Filter::module_name:  // there are no modules
-      return false;
+    case Filter::module_name: {
+      const resp::Module* const found = resp::find_module(text);
+      return found != nullptr && in_category(spec, found->category);
+    }
     case Filter::category:
       return in_category(spec, text);
     case Filter::pattern:

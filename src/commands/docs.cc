@@ -22,7 +22,7 @@ Banyan has the commands of Redis 8.8 and Valkey 9.1, with the exceptions that th
 
 | Refused | Reason |
 |---|---|
-| `MODULE LOAD`, `LOADEX`, `UNLOAD` | There are no modules. RedisBloom's filters are built in. |
+| `MODULE LOAD`, `LOADEX`, `UNLOAD` | Modules cannot be loaded. JSON and filters are built in. |
 | `SCRIPT DEBUG YES`, `SYNC` | There is no debugger for scripts. |
 | `DEBUG` subcommands not in `DEBUG HELP` | They expose Redis's internals or exist for its tests. |
 | `SENTINEL` | As in Redis, it is available only in Sentinel mode. |

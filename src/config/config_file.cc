@@ -8,6 +8,7 @@
 #include "config/include_paths.h"
 #include "config/typed_line.h"
 #include "config/words.h"
+#include "resp/modules.h"
 
 namespace banyan::config {
 namespace {
@@ -208,8 +209,19 @@ Result<> ConfigReader::run_other(const std::string& name, const std::vector<std:
     return {};
   }
   if (skips_modules_ && is_for_module(name)) return {};
-  if (name == "loadmodule" && !words.empty())
-    return fail("Modules are not supported, remove this line");
+  if (name == "loadmodule" && !words.empty()) {
+    if (!resp::is_file_of_built_in_module(words[0]))
+      return fail("Modules are not supported, remove this line");
+    if (words.size() > 1)
+      warnings_.push_back(
+          fmt::format("The module {} is built in, and ignores its arguments.", words[0]));
+    return {};
+  }
+  if (resp::is_setting_of_built_in_module(name) && words.size() == 1) {
+    warnings_.push_back(
+        fmt::format("The setting {} has no effect, because its module is built in.", name));
+    return {};
+  }
   if (name.find('.') != std::string::npos) {
     if (words.empty()) return fail("Module config specified without value");
     return fail("Modules are not supported, remove this setting of a module");

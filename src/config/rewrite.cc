@@ -8,6 +8,7 @@
 #include "config/config_file.h"
 #include "config/typed_line.h"
 #include "config/words.h"
+#include "resp/modules.h"
 
 namespace banyan::config {
 namespace {
@@ -22,6 +23,7 @@ std::optional<std::string> key_of(const std::vector<std::string>& words) {
   if (name == "sentinel" && words.size() > 1) return name + ' ' + lower(words[1]);
   for (const Bytes known : {"include", "rename-command", "role", "user", "loadmodule", "sentinel"})
     if (name == known) return name;
+  if (resp::is_setting_of_built_in_module(name)) return name;
   return std::nullopt;
 }
 
@@ -119,7 +121,6 @@ Result<> Rewriter::write_all() {
     for (const Setting& setting : group) TRY_DO(write_setting(setting));
   TRY_DO(write_users());
   if (options_.sentinel_mode) TRY_DO(write_sentinel());
-  remove_rest("loadmodule");
   return {};
 }
 

@@ -34,8 +34,8 @@ def test_a_file_with_what_cannot_be_loaded_stops_the_start_and_names_it(nodes: N
     unknown = {
         "auxiliary data of the module 'ft_index0'":
             b"\xf7" + module("ft_index0") + b"\x02\x02\x05" + text(b"an index") + b"\x00",
-        "unsupported module type 'ReJSON-RL'":
-            b"\x07" + text(b"json") + module("ReJSON-RL") + b"\x02\x05\x00",
+        "unsupported module type 'TSDB-TYPE'":
+            b"\x07" + text(b"series") + module("TSDB-TYPE") + b"\x02\x05\x00",
         "functions": b"\xf5" + text(b"#!lua name=lib"),
         "opcode 243 (data that a module keeps about a key)": b"\xf3\x00",
         "unknown value type or opcode 48": b"\x30\x00",

@@ -4,6 +4,7 @@
 #include "node/admin/info_sections.h"
 #include "node/clients/access.h"
 #include "node/families.h"
+#include "resp/modules.h"
 
 namespace banyan::node {
 
@@ -18,7 +19,7 @@ struct Section {
   std::string (*lines)(Node&);
 };
 
-std::string no_lines(Node&) { return {}; }
+std::string modules_info(Node&) { return resp::describe_modules(); }
 std::string active_info(Node& node) { return node.active_site().info(); }
 std::string tls_info(Node& node) { return node.certificates().info(node.env().unix_ms()); }
 
@@ -34,7 +35,7 @@ constexpr Section kSections[] = {
     {"active", "Active", if_any, active_info},
     {"links", "Links", if_any, links_info},
     {"cpu", "CPU", by_default, cpu_info},
-    {"modules", "Modules", by_default, no_lines},
+    {"modules", "Modules", by_default, modules_info},
     {"commandstats", "Commandstats", with_all, command_stats_info},
     {"errorstats", "Errorstats", by_default, error_stats_info},
     {"latencystats", "Latencystats", with_all, latency_stats_info},

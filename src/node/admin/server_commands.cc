@@ -1,8 +1,9 @@
-// DBSIZE, and MODULE, without any modules.
+// DBSIZE, and MODULE for the modules that are built in.
 #include "commands/help.h"
 #include "data/store/visible_keys.h"
 #include "node/clients/access.h"
 #include "node/families.h"
+#include "resp/modules.h"
 
 namespace banyan::node {
 
@@ -17,7 +18,7 @@ Result<> dbsize(Call& call) {
 }
 
 Result<> module_list(Call& call) {
-  call.reply.array(0);
+  call.reply.output().append(resp::encode_modules(call.reply.protocol() == resp::Protocol::resp3));
   return {};
 }
 
@@ -28,6 +29,13 @@ Result<> check_module_command(Call& call) {
 
 Result<> module_load(Call& call) {
   TRY_DO(check_module_command(call));
+  if (resp::is_file_of_built_in_module(call.arg(2))) {
+    if (call.size() > 3)
+      node_of(call).logger().warning("The module {} is built in, and ignores its arguments.",
+                                     call.arg(2));
+    call.reply.ok();
+    return {};
+  }
   node_of(call).logger().warning("Cannot load the module {}: Banyan does not support modules.",
                                  call.arg(2));
   return fail("Error loading the extension. Please check the server logs.");
@@ -35,19 +43,21 @@ Result<> module_load(Call& call) {
 
 Result<> module_unload(Call& call) {
   TRY_DO(check_module_command(call));
+  if (resp::find_module(call.arg(2)) != nullptr)
+    return fail("Error unloading module: the module is built in");
   return fail("Error unloading module: no such module with that name");
 }
 
 Result<> module_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "LIST",
-      "    List the loaded modules. The list is always empty.",
+      "    List the built-in modules.",
       "LOAD <path> [<arg> ...]",
-      "    Always fails, because Banyan does not support modules.",
+      "    Does nothing for a module that is built in, and fails for any other.",
       "LOADEX <path> [[CONFIG NAME VALUE] ...] [ARGS arg ...]",
-      "    Always fails, because Banyan does not support modules.",
+      "    Does nothing for a module that is built in, and fails for any other.",
       "UNLOAD <name>",
-      "    Always fails, because no module can be loaded.",
+      "    Always fails, because the modules are built in.",
   };
   reply_help(call, kLines);
   return {};
@@ -66,7 +76,7 @@ constexpr CommandSpec kModuleSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .run = module_help},
     {.name = "module|list",
-     .summary = "Lists the loaded modules. The list is always empty.",
+     .summary = "Lists the built-in modules.",
      .complexity = "O(N) with N modules",
      .since = "4.0.0",
      .group = Group::server,
@@ -75,7 +85,7 @@ constexpr CommandSpec kModuleSubcommands[] = {
      .tips = "nondeterministic_output_order",
      .run = module_list},
     {.name = "module|load",
-     .summary = "Refuses to load a module.",
+     .summary = "Accepts a module that is built in, and refuses any other.",
      .complexity = "O(1)",
      .since = "4.0.0",
      .group = Group::server,
@@ -84,7 +94,7 @@ constexpr CommandSpec kModuleSubcommands[] = {
      .syntax = "path [arg ...]",
      .run = module_load},
     {.name = "module|loadex",
-     .summary = "Refuses to load a module with settings.",
+     .summary = "Does the same as MODULE LOAD, and ignores the settings.",
      .complexity = "O(1)",
      .since = "7.0.0",
      .group = Group::server,
@@ -117,7 +127,7 @@ constexpr CommandSpec kTable[] = {
      .reads_any_key = always,
      .run = dbsize},
     {.name = "module",
-     .summary = "Contains the commands for modules, which Banyan does not support.",
+     .summary = "Contains the commands for modules.",
      .complexity = "Depends on the subcommand.",
      .since = "4.0.0",
      .group = Group::server,

@@ -12,6 +12,7 @@
 #include "node/clients/lolwut.h"
 #include "node/families.h"
 #include "node/info.h"
+#include "resp/modules.h"
 
 namespace banyan::node {
 
@@ -86,7 +87,9 @@ void describe_server(Node& node, const ClientSession& client, resp::ReplyWriter&
     reply.bulk(node.policy().is_replica ? "replica" : "master");
   }
   reply.bulk("modules");
-  reply.array(0);
+  node.sentinel()
+      ? reply.array(0)
+      : reply.output().append(resp::encode_modules(reply.protocol() == resp::Protocol::resp3));
   if (zone.empty()) return;
   reply.bulk("availability_zone");
   reply.bulk(zone);

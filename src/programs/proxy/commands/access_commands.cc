@@ -9,6 +9,7 @@
 #include "base/version.h"
 #include "programs/proxy/core/failure_text.h"
 #include "programs/proxy/links/any_server.h"
+#include "resp/modules.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -95,8 +96,9 @@ std::string hello_text(int protocol, std::uint64_t id) {
   return fmt::format(
       "{}\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n${}\r\n{}\r\n$5\r\nproto\r\n:{}\r\n"
       "$2\r\nid\r\n:{}\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n"
-      "$7\r\nmodules\r\n*0\r\n",
-      protocol == 3 ? "%7" : "*14", kRedisVersion.size(), kRedisVersion, protocol, id);
+      "$7\r\nmodules\r\n{}",
+      protocol == 3 ? "%7" : "*14", kRedisVersion.size(), kRedisVersion, protocol, id,
+      resp::encode_modules(protocol == 3));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "programs/proxy/core/ask_workers.h"
 #include "programs/proxy/core/metrics_page.h"
+#include "resp/modules.h"
 
 namespace banyan::proxy {
 namespace {
@@ -51,7 +52,7 @@ void run_info(const Call& call) {
   for (const Bytes word : call.words().subspan(1)) wanted.insert(lower(word));
   if (wanted.empty() || wanted.contains("all") || wanted.contains("default") ||
       wanted.contains("everything"))
-    wanted = {"server",  "clients", "persistence", "stats", "replication",
+    wanted = {"server",  "clients", "persistence", "stats", "replication", "modules",
               "cluster", "servers", "latency",     "links", "origins"};
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
@@ -87,6 +88,7 @@ void run_info(const Call& call) {
             {"Clients", fmt::format("connected_clients:{}\r\n", clients)},
             {"Persistence", "loading:0\r\n"},
             {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
+            {"Modules", resp::describe_modules()},
             {"Cluster", "cluster_enabled:0\r\n"}};
         for (InfoSection& section : info_sections(*pool, traffic))
           sections.push_back(std::move(section));
