@@ -53,7 +53,7 @@ struct Replication {
   std::uint16_t primary_port = 0;
   std::string primary_user, primary_password, primary_password_file;
   bool serve_stale_data = true, read_only = true, ignore_maxmemory = true, lazy_flush = false;
-  bool ignore_disk_write_errors = false, announced = true;
+  bool ignore_disk_write_errors = false, announced = true, replicas_have_json = false;
   int priority = 100;  // 0 = never promote
   std::string announce_ip;
   std::uint16_t announce_port = 0;

@@ -107,6 +107,10 @@ constexpr Setting kTable[] = {
      .kind = boolean<In<&Replication::ignore_maxmemory>>(),
      .summary = "Lets a replica keep all keys of its primary, regardless of `maxmemory`. With "
                 "`no`, the replica evicts keys on its own."},
+    {.name = "replicas-have-json",
+     .kind = boolean<In<&Replication::replicas_have_json>>(),
+     .summary = "Declares that all replicas that run Redis or Valkey have a JSON module, so that "
+                "they may follow while documents exist. Valkey also needs `rdb-format valkey`."},
     {.name = "replica-lazy-flush",
      .aliases = {{{"slave-lazy-flush"}}},
      .kind = boolean<In<&Replication::lazy_flush>>(),

@@ -13,6 +13,7 @@ from lib.digest import content
 from lib.load import Writer, fill, fill_types
 from lib.machine import fenced
 from lib.nodes import Node, Nodes, Skip, redis_path
+from lib.resp import Client
 from lib.wait import wait_until
 
 
@@ -301,6 +302,34 @@ def test_redis_can_restart_if_an_included_file_loads_a_module(nodes: Nodes):
         old.take_over("--back", "--yes")
         old.redis.stop()
         assert len(old.redis.start().call("MODULE", "LIST")) == 1
+    finally:
+        old.end()
+
+
+def test_a_redis_with_a_json_module_may_follow_until_it_loses_the_module(nodes: Nodes):
+    module = nodes.folder / "rejson.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-o", module, "-"], text=True, check=True,
+                   input=EMPTY_MODULE.replace('"empty"', '"ReJSON"'))
+    old = Old(nodes, f"loadmodule {module}", "enable-module-command yes")
+    try:
+        said = old.take_over("--yes")
+        assert "does not load" not in said and "replicas-have-json yes" in old.ours.read_text()
+        old.take_over("--back")
+        with Client(int(re.findall(r"its replica on port (\d+)", said)[0])) as redis:
+            redis.call("MODULE", "UNLOAD", "ReJSON")
+        assert "has no JSON module" in old.take_over("--back", "--yes", status=1)
+    finally:
+        old.end()
+
+
+def test_there_is_no_way_back_with_documents_to_a_redis_without_the_module(nodes: Nodes):
+    old = Old(nodes)
+    try:
+        old.take_over("--yes")
+        old.redis.call("JSON.SET", "k", "$", "[1]")
+        wait_until(lambda: "refused_replica0" in old.redis.info("replication"), "Redis is refused")
+        assert "data it cannot hold" in old.take_over("--back", "--yes", status=1)
+        assert old.redis.call("JSON.GET", "k") == b"[1]"
     finally:
         old.end()
 

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "commands/json/valkey_paths.h"
 #include "data/documents/text.h"
 
 namespace banyan::json_commands {
@@ -61,7 +62,13 @@ void Change::edit(const Edit& make) {
   has_edited_ = true;
 }
 
+bool Change::logs_for_valkey() const {
+  const commands::Context& context = call_.db.context();
+  return logs_edits_ && context.rdb_format == config::RdbFormat::valkey && context.site == nullptr;
+}
+
 void Change::log(Bytes command, Bytes location, std::span<const std::string> more) {
+  if (logs_for_valkey() && !valkey_can_address(location)) log_whole();
   if (!logs_edits_) return;
   const std::string path = json_path::path_of(location);
   std::vector<Bytes> words{command, key_.text, path};
@@ -70,6 +77,7 @@ void Change::log(Bytes command, Bytes location, std::span<const std::string> mor
 }
 
 void Change::log_value(Bytes location, Value value, Bytes text) {
+  if (logs_for_valkey() && !valkey_can_address(location)) log_whole();
   if (!logs_edits_) return;
   const std::string written = text.empty() ? json_of(value) : "";
   call_.effects().instead(
@@ -108,12 +116,14 @@ void Change::replace(Bytes location, Value by) {
 
 void Change::update(Bytes location, Value by) {
   edit([&](Document& document) { editor_.replace(document, location, by); });
+  if (logs_for_valkey() && by.is(Kind::string) && may_have_zero_byte(by.spelling())) log_whole();
   if (logs_edits_)
     log(upper(call_.spec.name), location, std::array{std::string(call_.words.back())});
 }
 
 void Change::add_member(Bytes object, Value name, Value value) {
   edit([&](Document& document) { editor_.add_member(document, object, name, value); });
+  if (logs_for_valkey() && !valkey_can_add(name.spelling())) log_whole();
   if (logs_edits_) log_value(Location(object).append(name.bytes()), value);
 }
 
@@ -160,6 +170,10 @@ void Change::dispose_of_leftovers() {
 
 bool Change::finish(Bytes event) {
   if (!has_edited_) return false;
+  if (logs_whole_ && place_) {
+    logs_edits_ = true;
+    log_value({}, root());
+  }
   dispose_of_leftovers();
   call_.db.changed(key_, commands::EventKind::module, event);
   return true;

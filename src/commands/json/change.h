@@ -62,6 +62,12 @@ class Change {
   template <class Edit>
   void edit(const Edit& make);
   void dispose_of_leftovers();
+  bool logs_for_valkey() const;
+  // Stops logging edits, for one that valkey-json would misread. finish() then logs the document.
+  void log_whole() {
+    logs_edits_ = false;
+    logs_whole_ = true;
+  }
   void log(Bytes command, Bytes location, std::span<const std::string> more = {});
   void log_value(Bytes location, Value value, Bytes text = {});
 
@@ -71,7 +77,7 @@ class Change {
   documents::Editor editor_;
   std::size_t counted_bytes_ = 0;  // of those that were left to a snapshot
   bool logs_edits_ = call_.effects().wanted();
-  bool has_edited_ = false;
+  bool has_edited_ = false, logs_whole_ = false;
 };
 
 // Replies with a number for each target, or for a legacy path with that of the last one.

@@ -29,6 +29,7 @@ class AofFileReader {
   std::uint64_t bytes_total() const { return bytes_total_; }
   std::uint64_t bytes_read() const { return bytes_read_; }
   bool begins_with_snapshot() const { return snapshot_.has_value(); }
+  bool is_in_record() const { return parser_.is_in_record(); }
   // At the end.
   AofVerdict verdict() { return parser_.finish(); }
   const std::optional<AofPosition>& position() const { return parser_.position(); }

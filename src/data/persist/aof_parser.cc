@@ -103,7 +103,9 @@ Result<AofParser::Step> AofParser::take_record(const AofRecordLine& line, std::s
   if (behind.size() < line.bytes) return Step::need_more;
   const Bytes commands = behind.substr(0, line.bytes);
   if (!is_intact(line, *history_, commands)) return stop("the checksum of a record is wrong");
+  is_in_record_ = true;
   TRY(const Step ran, run(sink_.wants_commands() ? commands : Bytes()));
+  is_in_record_ = false;
   if (ran == Step::bad) return ran;
   position_ = {*history_, line.offset + static_cast<std::int64_t>(line.bytes)};
   sink_.on_record(commands, *position_);

@@ -72,6 +72,8 @@ class AofParser {
   // Of what is whole: from here on it was perhaps not on the disk when the last record was written.
   // Its end, where no record says anything.
   std::uint64_t unsynced_from() const { return std::min(unsynced_from_, whole_); }
+  // Says whether the command that the sink is receiving belongs to a record, as all of ours do.
+  bool is_in_record() const { return is_in_record_; }
 
  private:
   enum class Step : std::uint8_t { done, need_more, bad };
@@ -90,6 +92,7 @@ class AofParser {
   bool is_lost_record_behind();
 
   AofSink& sink_;
+  bool is_in_record_ = false;
   std::uint64_t begin_ = 0;                   // of buffer_, in the file
   std::uint64_t whole_ = 0;                   // up to here everything is
   std::uint64_t unsynced_from_ = UINT64_MAX;  // nothing is known to be unsynced

@@ -220,7 +220,7 @@ void Feed::pump() {
       return;
     }
     // Now and not before: the commands that were read may have made such keys.
-    if (!core_->profile().reads_all_formats()) [[unlikely]] {
+    if (core_->profile().extensions.size() < replication::all_extensions().size()) [[unlikely]] {
       owner_.check_extensions(*this);
       if (over_) return;
     }

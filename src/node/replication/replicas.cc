@@ -76,9 +76,20 @@ std::vector<replication::Extension> Replicas::extensions() const {
   return used;
 }
 
+// Redis and Valkey do not announce their modules, so the operator has to vouch for them. Only
+// Banyan asks for our history, and Redis sends no version.
+bool Replicas::can_hold(const Feed& feed, replication::Extension extension) const {
+  const replication::ReplicaProfile& profile = feed.core().profile();
+  if (profile.can_hold(extension)) return true;
+  const config::Settings& settings = node_.settings();
+  return extension == replication::kDocuments && settings.replication.replicas_have_json &&
+         !profile.capa_history &&
+         (profile.version.empty() || settings.persistence.rdb_format == config::RdbFormat::valkey);
+}
+
 void Replicas::check_extensions(Feed& feed, std::span<const replication::Extension> used) {
   for (const replication::Extension extension : used) {
-    if (feed.core().profile().can_hold(extension)) continue;
+    if (can_hold(feed, extension)) continue;
     note_extensions();
     const Instant now = node_.main_worker().loop().now();
     const auto [known, is_first] = refused_.try_emplace(feed.core().name());
@@ -104,7 +115,7 @@ replication::LogWindow Replicas::window_for(const Feed& feed, replication::LogWi
   note_extensions();
   window.first = std::min(window.first, log::byte_after(lagging_.disk().first()).number());
   for (const auto& [extension, offset] : used_until_)
-    if (!feed.core().profile().can_hold(extension))
+    if (!can_hold(feed, extension))
       window.first = std::min(std::max(window.first, offset + 1), window.next);
   return window;
 }

@@ -70,6 +70,7 @@ class Replicas {
 
  private:
   void note_extensions();
+  bool can_hold(const Feed& feed, replication::Extension extension) const;
   void review_refused();
 
   Node& node_;

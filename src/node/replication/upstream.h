@@ -138,7 +138,8 @@ class Upstream final : private StreamHandler {
   void end_stream(const std::string& why);
   Result<> foresee(std::span<const Bytes> words);
   Result<> apply_block();
-  Result<> apply_now(std::span<const Bytes> words);
+  // `next` is the following command of the same transaction, if there is one.
+  Result<> apply_now(std::span<const Bytes> words, std::span<const std::string> next = {});
   Result<> judge(std::span<const Bytes> words, const Error& error);
   bool give_up(const Error& cause);
   bool must_wait(std::span<const Bytes> words) const;

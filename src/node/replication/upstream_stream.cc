@@ -1,4 +1,5 @@
 // How Upstream parses the stream of its primary's writes, and applies them.
+#include "commands/json/foreign_writes.h"
 #include "dispatch/admission.h"
 #include "node/replication/upstream.h"
 #include "node/storage/replayed_writes.h"
@@ -8,6 +9,39 @@
 namespace banyan::node {
 
 namespace link = replication::link;
+
+namespace {
+
+using json_commands::Author;
+
+bool is_led_by_banyan(const replication::ReplicaLink& link) {
+  if (!link.position()) return false;
+  const std::string& replid = link.position()->replid;
+  return quorum::Lineage::of(replid).is_marked || quorum::epoch_of(replid) > 0;
+}
+
+// Only JSON writes depend on their author. A Banyan that passes on the stream of another server
+// has already checked them.
+Author author_of(const replication::ReplicaLink& link, Bytes command) {
+  using Product = replication::Handshake::Product;
+  const Product product = link.handshake().product();
+  if (product == Product::banyan || !json_commands::is_json_command(command) ||
+      is_led_by_banyan(link))
+    return Author::banyan;
+  if (product == Product::unknown) return Author::unknown;
+  return product == Product::redis ? Author::redis : Author::valkey;
+}
+
+// The stream reaches our append-only file and our replicas unchanged, so we cannot add a PERSIST
+// to it. The keys may keep their expiry only if the next command replaces it.
+Result<> check_kept_expiries(std::span<const Bytes> keys, std::span<const std::string> next) {
+  for (const Bytes key : keys)
+    if (next.size() != 3 || !equals_ignoring_case(next[0], "PEXPIREAT") || next[1] != key)
+      return json_commands::expiry_differs();
+  return {};
+}
+
+}  // namespace
 
 void Upstream::receive_stream(Bytes input) {
   if (log_.active()) log_.append_raw(input);
@@ -79,7 +113,8 @@ bool Upstream::is_plain_write(std::span<const Bytes> words) const {
   using commands::Flag;
   const dispatch::Shared& shared = worker_.shared();
   if (words.empty() || in_block_ || parser_.owns_words() ||
-      shared.policy.pause != dispatch::PauseKind::none)
+      shared.policy.pause != dispatch::PauseKind::none ||
+      author_of(link_, words[0]) != Author::banyan)
     return false;
   const commands::CommandSpec* const spec = shared.registry.look_up_in_stream(words[0]).spec;
   return spec != nullptr && has(spec->flags, Flag::write) &&
@@ -122,10 +157,9 @@ bool Upstream::apply_writes() {
 // is applied in order. A replica that evicts keys must be able to do so between any two writes.
 bool Upstream::may_apply_in_parallel() const {
   if (!parallel_.is_possible() || !settings_.ignore_maxmemory ||
-      link_.state() != replication::ReplicaLink::State::streaming || !link_.position())
+      link_.state() != replication::ReplicaLink::State::streaming)
     return false;
-  const std::string& replid = link_.position()->replid;
-  return quorum::Lineage::of(replid).is_marked || quorum::epoch_of(replid) > 0;
+  return is_led_by_banyan(link_);
 }
 
 // Applies the run of writes that begins at `at`, if it is long enough, and moves `at` past it.
@@ -267,9 +301,11 @@ Result<> Upstream::foresee(std::span<const Bytes> words) {
 Result<> Upstream::apply_block() {
   Result<> result;
   worker_.dispatcher().apply_together([&] {
-    for (const std::vector<std::string>& command : block_) {
-      if (command.empty()) continue;
-      if (result = apply_now(std::vector<Bytes>(command.begin(), command.end())); !result) return;
+    for (std::size_t i = 0; i < block_.size(); ++i) {
+      if (block_[i].empty()) continue;
+      const std::vector<Bytes> words(block_[i].begin(), block_[i].end());
+      result = i + 1 < block_.size() ? apply_now(words, block_[i + 1]) : apply_now(words);
+      if (!result) return;
       is_block_begun_ = true;
     }
     is_block_begun_ = false;
@@ -277,8 +313,13 @@ Result<> Upstream::apply_block() {
   return result;
 }
 
-Result<> Upstream::apply_now(std::span<const Bytes> words) {
+Result<> Upstream::apply_now(std::span<const Bytes> words, std::span<const std::string> next) {
   if (is_cluster_note(words)) return {};
+  const auto persisted = json_commands::check_foreign_write(
+      worker_.dispatcher().context(), session_.database, author_of(link_, words[0]), words);
+  if (!persisted) return judge(words, persisted.error());
+  if (const Result<> kept = check_kept_expiries(*persisted, next); !kept)
+    return judge(words, kept.error());
   resp::Output scratch;
   const Result<> applied = worker_.dispatcher().apply(session_, words, scratch);
   return applied ? applied : judge(words, applied.error());

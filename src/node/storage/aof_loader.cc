@@ -140,6 +140,8 @@ void AofLoader::adopt_snapshot() {
     loaded->adopt_rest(node_);
   });
   if (loaded->origin().has_site_state) on_past_as_site();
+  author_ =
+      loaded->origin().is_of_valkey ? json_commands::Author::valkey : json_commands::Author::redis;
   restored_ = restored_by(*loaded);
   loaded_to_ = restored_.position;
   loaded->report(node_.logger());
@@ -225,6 +227,8 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
     return std::unexpected(
         std::move(fits).error().in("Cannot load the append-only file " + name()));
   ++keys_seen_;
+  if (!reader_->is_in_record() && json_commands::is_json_command(words[0]))
+    return run_foreign_write(words);
   commands_[waiting_++].assign(words.begin(), words.end());
   const bool is_select = equals_ignoring_case(words[0], "SELECT");  // on_record() asks for it
   return waiting_ == kTogether || is_select ? run_commands() : Result<>();
@@ -242,6 +246,19 @@ Result<> AofLoader::run_commands() {
         return true;
       });
   return result;
+}
+
+Result<> AofLoader::run_foreign_write(std::span<const Bytes> words) {
+  TRY_DO(run_commands());
+  const auto persisted = json_commands::check_foreign_write(
+      node_.main_worker().dispatcher().context(), session_.database, author_, words);
+  if (!persisted) return judge(words, std::unexpected(persisted.error()));
+  for (const Bytes key : *persisted) {
+    commands_[waiting_++] = {"PERSIST", key};
+    TRY_DO(run_commands());
+  }
+  commands_[waiting_++].assign(words.begin(), words.end());
+  return run_commands();
 }
 
 Result<> AofLoader::judge(std::span<const Bytes> words, const Result<>& applied) {

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "commands/json/foreign_writes.h"
 #include "commands/session.h"
 #include "data/persist/aof_file.h"
 #include "data/persist/aof_folder.h"
@@ -52,6 +53,7 @@ class AofLoader final : private persist::AofSink {
   Result<> on_time(std::int64_t) override { return {}; }
 
   Result<> run_commands();
+  Result<> run_foreign_write(std::span<const Bytes> words);
   Result<> judge(std::span<const Bytes> words, const Result<>& applied);
   Result<> open_next();
   Result<> end_file();
@@ -70,6 +72,7 @@ class AofLoader final : private persist::AofSink {
   std::unique_ptr<DataLoader> snapshot_;  // until the data are the node's
   std::unique_ptr<persist::AofFileReader> reader_;
   commands::Session session_;
+  json_commands::Author author_ = json_commands::Author::unknown;  // of commands outside records
   // The first commands of these have been read, and not run yet.
   std::vector<std::vector<Bytes>> commands_ = std::vector<std::vector<Bytes>>(kTogether);
   std::size_t waiting_ = 0;

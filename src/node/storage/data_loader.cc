@@ -76,6 +76,7 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == persist::kAuxWatched) origin_.was_watched = true;
   if (key == persist::kAuxLocalWrites) origin_.has_local_writes = true;
   if (key == persist::kAuxRepaired) origin_.was_repaired = true;
+  if (key == "valkey-ver") origin_.is_of_valkey = true;
   // Those versions reported Redis 7.2.5, but never wrote its format, which is version 11.
   if (key == "redis-ver") origin_.is_of_luajit = value == "7.2.5" && version_ != 11;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);

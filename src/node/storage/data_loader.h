@@ -67,6 +67,7 @@ class DataLoader final : private persist::RdbSink {
     std::optional<log::Position> last_write;  // as in Restored
     bool was_watched = false;
     bool was_repaired = false;
+    bool is_of_valkey = false;
     bool is_of_luajit = false;  // a version of Banyan whose scripts ran in LuaJIT wrote the file
     bool has_local_writes = false;   // see persist::RdbInfo
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo

@@ -39,8 +39,8 @@ std::string describe_failed_write(std::span<const Bytes> words, const commands::
 Result<> check_restore_payload(const commands::CommandSpec& spec, std::span<const Bytes> words,
                                const commands::Context& context);
 
-// Returns whether a write failed because this server lacks its command, an option or a type. It
-// also accepts an error with the text of describe_failed_write().
+// Returns whether a write failed because this server lacks its command, an option, a type or a
+// rule. It also accepts an error with the text of describe_failed_write().
 bool is_not_understood(const Error& error);
 
 }  // namespace banyan::node

@@ -9,6 +9,8 @@
 
 namespace banyan::replication {
 
+static_assert(describe(values::Type::document).capability == kDocuments);
+
 const std::vector<Extension>& all_extensions() {
   static const std::vector<Extension> all = [] {
     std::vector<Extension> found;
@@ -43,9 +45,14 @@ Unfit explain_lack_of(Extension extension) {
           ? fmt::format("type {}", names.front())
           : fmt::format("types {} or {}", fmt::join(names.begin(), names.end() - 1, ", "),
                         names.back());
-  constexpr std::string_view kHolders = "which only replicas of Banyan can hold";
-  return {fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", plural, types, kHolders),
-          fmt::format("{} ({}), {}", plural, fmt::join(families, ", "), kHolders),
+  // Redis reads at most 255 bytes of the reply that contains this text.
+  const std::string_view holders = extension == kDocuments
+                                       ? "which older Banyan cannot hold. Redis and Valkey need a "
+                                         "module and 'replicas-have-json yes', "
+                                         "and Valkey also 'rdb-format valkey'"
+                                       : "which only replicas of Banyan can hold";
+  return {fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", plural, types, holders),
+          fmt::format("{} ({}), {}", plural, fmt::join(families, ", "), holders),
           fmt::format("it cannot hold {}", plural)};
 }
 

@@ -13,6 +13,10 @@ namespace banyan::replication {
 using Extension = std::string_view;
 
 inline constexpr Extension kStreamsOfRedis8 = "rdb-14";
+inline constexpr Extension kDocuments = "banyan-json";
+// The reply to the REPLCONF that announces kDocuments. The replica learns from it that the JSON
+// writes in the stream follow our rules.
+inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";
 
 // Returns each extension once: those of the opaque types, and then kStreamsOfRedis8.
 const std::vector<Extension>& all_extensions();

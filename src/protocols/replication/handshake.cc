@@ -153,6 +153,7 @@ Handshake::Result read_full_resync(const std::string& line, const Handshake::Con
 void Handshake::begin(Actions& out) {
   step_ = State::ping_sent;
   has_used_old_word_ = false;
+  product_ = Product::unknown;
   out.emplace_back(SendCommand{{"PING"}});
 }
 
@@ -160,9 +161,18 @@ void Handshake::on_unanswered() {
   if (hand_over_ == HandOver::wanted) hand_over_ = HandOver::asked;
 }
 
+// Redis lacks REPLCONF version, and each Valkey that can load valkey-json has it.
+void Handshake::note_product(Bytes reply) {
+  if (step_ == State::capa_sent && reply == kDocumentsConfirmed) product_ = Product::banyan;
+  if (step_ != State::version_sent || product_ != Product::unknown) return;
+  if (reply.starts_with('+')) product_ = Product::valkey;
+  if (reply.starts_with("-ERR Unrecognized REPLCONF option")) product_ = Product::redis;
+}
+
 Handshake::Result Handshake::on_reply(const std::string& line, const Context& node, Actions& out) {
   if (step_ == State::ping_sent) return on_ping_reply(line, node, out);
   if (step_ == State::psync_sent) return on_psync_reply(line, node, out);
+  note_product(line);
   if (line[0] == '-') {
     // Without a login PSYNC would fail too, if the primary did not close the connection first.
     if (step_ == State::auth_sent || line.starts_with("-NOAUTH")) {

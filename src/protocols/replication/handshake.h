@@ -56,15 +56,21 @@ class Handshake {
 
   const LinkSettings& session() const { return session_; }
   LinkState step() const { return step_; }  // from ping_sent to psync_sent
+  // The kind of primary, as far as its replies show it. A release of Banyan without documents
+  // answers like Valkey.
+  enum class Product : std::uint8_t { banyan, redis, valkey, unknown };
+  Product product() const { return product_; }
 
  private:
   Result on_ping_reply(const std::string& line, const Context& node, link::Actions& out);
+  void note_product(Bytes reply);
   void send_step(LinkState step, const Context& node, link::Actions& out) const;
   void take_step(LinkState step, const Context& node, link::Actions& out);
   Result on_psync_reply(const std::string& line, const Context& node, link::Actions& out);
 
   LinkSettings session_;
   LinkState step_ = LinkState::ping_sent;
+  Product product_ = Product::unknown;
   bool has_used_old_word_ = false;     // to ask for compression
   HandOver hand_over_ = HandOver::no;  // never more than `asked`
 };

@@ -129,6 +129,7 @@ void ReplicaFeed::handle(const ReplConf& event, Instant now, Actions& out) {
   // during the snapshot, the log would not have kept the stream for it. Also, it would read a reply
   // as a part of the data.
   const bool may_reply = state_ == State::handshake;
+  const bool announces_documents = std::ranges::count(event.words, kDocuments) > 0;
   ReplicaProfile later_words = profile_;
   auto outcome = apply_replconf(event.words, may_reply ? profile_ : later_words);
   if (!outcome && may_reply) {
@@ -143,7 +144,8 @@ void ReplicaFeed::handle(const ReplConf& event, Instant now, Actions& out) {
   }
   switch (outcome->kind) {
     case ReplConfOutcome::Kind::ok:
-      if (may_reply) out.emplace_back(SendLine{"+OK"});
+      if (may_reply)
+        out.emplace_back(SendLine{std::string(announces_documents ? kDocumentsConfirmed : "+OK")});
       return;
     case ReplConfOutcome::Kind::ack:
       return on_ack(outcome->ack, event.log_offset, now, out);

@@ -69,6 +69,7 @@ class ReplicaLink {
   Safekeeping& safekeeping() { return safekeeping_; }
   const Safekeeping& safekeeping() const { return safekeeping_; }
 
+  const Handshake& handshake() const { return handshake_; }
   State state() const { return state_; }
   bool is_up() const { return state_ == State::streaming; }
   bool wants_lines() const;

@@ -28,7 +28,10 @@ class BaseSink final : public persist::RdbSink {
  public:
   explicit BaseSink(const BaseReader& reader) : reader_(reader) {}
 
-  Result<> on_aux(Bytes, Bytes) override { return {}; }
+  Result<> on_aux(Bytes name, Bytes) override {
+    reader_.on_aux(name);
+    return {};
+  }
   Result<> on_module(Bytes) override { return {}; }
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_end() override { return {}; }

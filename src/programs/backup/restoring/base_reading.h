@@ -16,6 +16,7 @@ struct BaseReader {
   // The key has a type that Banyan lacks.
   std::function<Result<>(std::uint64_t database, Bytes key, const std::string& type)>
       on_foreign_key;
+  std::function<void(Bytes name)> on_aux = [](Bytes) {};
 };
 
 // Both add the stored bytes to `progress`. The first one only compares the checksum.

@@ -135,9 +135,9 @@ Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
     return leave_out(fmt::format("the key {} has the type {}, which Banyan does not have",
                                  short_quote(key), type));
   };
-  TRY_DO(
-      load_base(repository_, plan_.backup->bases[shard], progress,
-                {on_key, [&](Bytes code) { return replay.add_function(code); }, on_foreign_key}));
+  TRY_DO(load_base(repository_, plan_.backup->bases[shard], progress,
+                   {on_key, [&](Bytes code) { return replay.add_function(code); }, on_foreign_key,
+                    [&](Bytes name) { replay.note_aux(name); }}));
   return replay_log(shard, replay, progress);
 }
 

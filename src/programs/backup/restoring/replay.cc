@@ -55,6 +55,12 @@ bool Replay::knows(std::span<const Bytes> words) {
          std::ranges::count(kNodeCommands, lower(words[0])) > 0;
 }
 
+void Replay::note_aux(Bytes name) {
+  if (name.starts_with("banyan-")) author_ = json_commands::Author::banyan;
+  if (name == "valkey-ver" && author_ == json_commands::Author::redis)
+    author_ = json_commands::Author::valkey;
+}
+
 Result<> Replay::insert(std::uint64_t database, persist::OwnedEntry entry) {
   TRY(const unsigned number, checked_database(static_cast<std::int64_t>(database)));
   const store::Key key = keyspace_.key(entry->key());
@@ -90,6 +96,11 @@ Result<> Replay::run(const changes::Command& command) {
 
 Result<> Replay::run_on_keys(const commands::CommandSpec& spec, std::span<const Bytes> words) {
   if (!spec.arity.accepts(words.size())) return fail("it has a wrong number of arguments");
+  TRY(const std::vector<Bytes> persisted,
+      json_commands::check_foreign_write(context_, session_.database, author_, words));
+  commands::Database database(context_, session_.database);
+  for (const Bytes key : persisted)
+    database.set_expiry(database.place(keyspace_.key(key)), kNoExpiry);
   positions_.clear();
   keys_.clear();
   (void)commands::find_keys(spec, words, positions_);  // the handler finds the same fault
@@ -102,7 +113,7 @@ Result<> Replay::run_on_keys(const commands::CommandSpec& spec, std::span<const 
                       .keys = keys_,
                       .spec = spec,
                       .session = session_,
-                      .db = commands::Database(context_, session_.database),
+                      .db = database,
                       .reply = reply,
                       .registry = data_commands(),
                       .string_bytes_max = UINT32_MAX};

@@ -10,6 +10,7 @@
 
 #include "changes/change.h"
 #include "commands/context.h"
+#include "commands/json/foreign_writes.h"
 #include "commands/keys.h"
 #include "commands/session.h"
 #include "data/persist/owned_entry.h"
@@ -25,6 +26,8 @@ class Replay {
   // Returns whether run() knows the command.
   static bool knows(std::span<const Bytes> words);
 
+  // The auxiliary fields of the base show which kind of server has written the log.
+  void note_aux(Bytes name);
   Result<> insert(std::uint64_t database, persist::OwnedEntry entry);
   Result<> add_function(Bytes code);
   // Old versions of Redis replicate relative expiry times, which count from this time.
@@ -44,6 +47,7 @@ class Replay {
   store::Keyspace keyspace_;
   commands::Context context_;
   commands::Session session_;
+  json_commands::Author author_ = json_commands::Author::redis;
   std::map<std::string, std::string> functions_;
   std::vector<commands::KeyPosition> positions_;
   std::vector<store::Key> keys_;

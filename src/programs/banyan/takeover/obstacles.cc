@@ -43,6 +43,8 @@ std::vector<std::string> loaded_modules(RemoteServer& redis) {
   return names;
 }
 
+bool is_json_module(Bytes name) { return name == "ReJSON" || name == "json"; }
+
 // The copy fails if it meets a key of a module. A search index is not a key, so the copy would
 // succeed without it, and the user would not learn that it is lost.
 Result<> check_indexes(RemoteServer& redis) {
@@ -87,6 +89,16 @@ Result<> check_expiring_fields(RemoteServer& redis, const Fields& leader, const 
       return fail(fmt::format("Redis on {} cannot hold the fields that expire in {}. {}",
                               redis.name(), name, kCopyAgain));
   return {};
+}
+
+// Redis may have been restarted without its module. It would then exit at the first document.
+Result<> check_json_module(RemoteServer& ours, RemoteServer& redis) {
+  TRY(const Fields settings, ours.config("replicas-have-json"));
+  if (field(settings, "replicas-have-json") != "yes" || has_json_module(redis)) return {};
+  return fail(
+      fmt::format("Redis on {} has no JSON module, although Banyan has 'replicas-have-json yes'. "
+                  "Load the module, or set that to 'no', and try again.",
+                  redis.name()));
 }
 
 std::int64_t counted_memory(const Fields& info) {
@@ -176,9 +188,14 @@ Result<> examine_users(std::span<const std::string> lines) {
   return {};
 }
 
+bool has_json_module(RemoteServer& redis) {
+  return std::ranges::any_of(loaded_modules(redis), is_json_module);
+}
+
 std::string note_on_modules(RemoteServer& redis) {
   constexpr Bytes kPrefix = "cmdstat_";
-  const std::vector<std::string> modules = loaded_modules(redis);
+  std::vector<std::string> modules = loaded_modules(redis);
+  std::erase_if(modules, is_json_module);
   if (modules.empty()) return "";
   std::vector<std::string> used;
   const Fields statistics = redis.info("commandstats").value_or(Fields{});
@@ -224,6 +241,7 @@ Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
                     "first (REPLICAOF 127.0.0.1 {}). If it is refused, Banyan's log says which "
                     "data it cannot hold.",
                     redis.name(), ours.access().address.port));
+  TRY_DO(check_json_module(ours, redis));
   return check_expiring_fields(redis, leader, *follower);
 }
 

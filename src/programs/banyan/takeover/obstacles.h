@@ -32,6 +32,8 @@ Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
 // Checks that Banyan accepts the rules of these users, which are lines of ACL LIST.
 Result<> examine_users(std::span<const std::string> lines);
 
+bool has_json_module(doctor::RemoteServer& redis);
+
 // Returns what the operator should know about the modules of Redis, or an empty string.
 std::string note_on_modules(doctor::RemoteServer& redis);
 

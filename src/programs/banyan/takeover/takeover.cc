@@ -83,6 +83,15 @@ Bytes with_which_data(RemoteServer& server, const Fields& before) {
              : "with all data";
 }
 
+// Without these settings, Banyan would refuse the old server as a replica once it has a document.
+void admit_json_replicas(Configuration& configuration, bool is_valkey) {
+  configuration.text += "replicas-have-json yes\n";
+  if (is_valkey) configuration.text += "rdb-format valkey\n";
+  configuration.notes.emplace_back(
+      "replicas-have-json lets the old server follow with its JSON module. Any other replica "
+      "that runs Redis or Valkey needs that module too");
+}
+
 // Checks for resources that the two servers cannot use at the same time.
 Result<> check_conflicts(const Fields& running, const Options& options) {
   if (number(running, "tls-port") != 0)
@@ -167,6 +176,7 @@ Result<> Takeover::go() {
   TRY(const std::vector<std::string> users, users_of(old));
   TRY_DO(examine_users(users));
   TRY(Configuration configuration, make_configuration(files_, redis, running, users, options_));
+  if (has_json_module(old)) admit_json_replicas(configuration, info.contains("valkey_version"));
   if (std::string note = note_on_modules(old); !note.empty())
     configuration.notes.push_back(std::move(note));
   if (files_.exists(options_.file)) {
