@@ -266,7 +266,7 @@
 {.name = "json.forget", .first_key = 1, .arity = -2},
 {.name = "json.get", .is_readonly = true, .first_key = 1, .arity = -2},
 {.name = "json.merge", .first_key = 1, .arity = -4},
-{.name = "json.mget", .is_readonly = true, .first_key = 1, .last_key = -2, .arity = -3},
+{.name = "json.mget", .is_readonly = true, .first_key = 1, .last_key = -2, .arity = -3, .spread = Spread::keys},
 {.name = "json.mset", .first_key = 1, .step = 3, .last_key = -1, .arity = -4},
 {.name = "json.numincrby", .first_key = 1, .arity = 4},
 {.name = "json.nummultby", .first_key = 1, .arity = 4},

@@ -22,9 +22,9 @@ using Views = std::vector<Bytes>;
 constexpr Bytes kUncertain = "UNCERTAIN", kInPart = " servers failed, the others are done: ";
 
 // Returns the index after the last key and its value. MSETEX gives the number of keys, and may have
-// options after them.
+// options after them. JSON.MGET ends with a path.
 std::size_t end_of_keys(const CommandFacts& facts, std::span<const Bytes> words) {
-  if (facts.count_at == 0) return words.size();
+  if (facts.count_at == 0) return words.size() - static_cast<std::size_t>(-1 - facts.last_key);
   const std::uint64_t count =
       words.size() > facts.count_at ? parse_unsigned(words[facts.count_at]).value_or(0) : 0;
   return count <= words.size() ? facts.first_key + count * facts.step : 0;
@@ -309,6 +309,7 @@ bool can_be_split(const CommandFacts& facts, std::span<const Bytes> words) {
   const std::size_t end = end_of_keys(facts, words);
   if (facts.first_key >= end || end > words.size() || (end - facts.first_key) % facts.step != 0)
     return false;
+  if (facts.is_readonly) return true;
   return std::ranges::none_of(words.subspan(end), [](Bytes word) {
     return equals_ignoring_case(word, "nx") || equals_ignoring_case(word, "xx");
   });

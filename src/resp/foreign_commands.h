@@ -33,9 +33,9 @@ inline bool is_foreign_command(Bytes name) {
 
 // Whether the command is one of those whose first argument is their only key.
 inline bool has_its_key_first(Bytes name) {
-  constexpr auto kWithOtherKeys = std::to_array<Bytes>(
-      {"json.debug", "json.mget", "json.mset", "tdigest.merge", "ts.createrule", "ts.deleterule",
-       "ts.madd", "ts.mget", "ts.mrange", "ts.mrevrange", "ts.queryindex"});
+  constexpr auto kWithOtherKeys =
+      std::to_array<Bytes>({"tdigest.merge", "ts.createrule", "ts.deleterule", "ts.madd", "ts.mget",
+                            "ts.mrange", "ts.mrevrange", "ts.queryindex"});
   return is_array_or_vector_command(name) ||
          (is_command_of_module_type(name) &&
           std::ranges::find(kWithOtherKeys, name) == kWithOtherKeys.end());

@@ -24,6 +24,7 @@ MAKERS: dict[str, list[tuple]] = {
     "geo": [("GEOADD", 13.361389, 38.115556, "a", 15.087269, 37.502669, "b")],
     "hyperloglog": [("PFADD", "x")],
     "stream": [("XADD", "1-0", "a", 1), ("XADD", "2-0", "a", 2), ("XADD", "3-0", "a", 3)],
+    "json": [("JSON.SET", "$", '{"a":[1,2],"b":2,"c":"text","d":true}')],
     "bf": [("BF.ADD", "x")],
     "cf": [("CF.ADD", "a")],
     "cms": [("CMS.INITBYDIM", 20, 2), ("CMS.INCRBY", "a", 1)],
@@ -97,6 +98,8 @@ class Examples(Generator):
             return self.number_of_keys()
         if self.subject.group == "stream" and (name.endswith("id") or name in ("start", "end")):
             return self.stream_id()
+        if kind_of(self.subject) == "json" and kind != "key" and name in ("path", "value"):
+            return self.random.choice((b"$", b"$.*", b"$.*") if name == "path" else (b"2", b'"a"'))
         if kind == "pattern" and self.subject.arguments[0]["type"] == "key":
             return self.random.choice(self.tags) + b"string*"
         if fixed := {"script": SCRIPT, "function": b"f", "library-name": b"walk",

@@ -85,7 +85,8 @@ void add_spread(std::string& out, std::string_view name, std::string_view tips) 
   }
   const auto has = [tips](std::string_view tip) { return tips.find(tip) != tips.npos; };
   if (has("response_policy:special") || has("request_policy:special")) return;
-  if (has("request_policy:multi_shard")) {
+  // JSON.MGET lacks the tip, because other clients would not repeat its path in each part.
+  if (has("request_policy:multi_shard") || name == "json.mget") {
     out += ", .spread = Spread::keys";
   } else if (has("request_policy:all_")) {
     out += ", .spread = Spread::everywhere";

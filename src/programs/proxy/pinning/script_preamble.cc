@@ -113,6 +113,7 @@ std::string rule_of(const client::CommandFacts& facts) {
   if (names_channels(facts)) return "";
   if (facts.first_key == client::CommandFacts::kContainer)
     return run_of_keys(key_of_subcommands(facts.name), 0, 1, 0);
+  if (facts.name == "json.debug") return run_of_keys(2, 0, 1, 0);  // the key follows MEMORY
   const KeyNames names = find_key_names(&facts);
   if (names == KeyNames::all) return std::string(kUsualRule) + 'a';
   if (names == KeyNames::page) return "o2p";
