@@ -316,10 +316,52 @@ inline void killed_parent(Scene& scene) {
   for (const int end : ends) ::close(end);  // ends the orphan
 }
 
+template <class T>
+bool are(const std::vector<T>& found, const std::vector<T>& wanted) {
+  return found == wanted;
+}
+
+inline void use_documents(Client redis) {
+  constexpr auto kNone = std::nullopt;
+  expect(redis.json_set("d", "$", R"({"n":2,"s":"a","b":true,"l":[1]})"));
+  expect(!redis.json_set("d", "$.n", 0, {"NX"}));
+  expect(are(redis.json_type("d", "$.*"), {"integer", "string", "boolean", "array"}));
+  expect(are(redis.json_type("d"), {"object"}) && are(redis.json_type("d", ".s"), {"string"}));
+  expect(redis.json_type("none").empty() && redis.json_type("d", "$.none").empty());
+  expect(are(redis.json_numpowby("d", "$.*", 53), {0x1p53, kNone, kNone, kNone}));
+  expect(are(redis.json_numincrby<std::int64_t>("d", ".n", 1), {9007199254740993}));
+  expect(are(redis.json_nummultby("d", "$.l[0]", 1.5), {1.5}));
+  expect(redis.json_numincrby("d", "$.none", 1).empty());
+  expect(are(redis.json_toggle("d", ".b"), {false}) && are(redis.json_toggle("d", "$.b"), {true}));
+  expect(are(redis.json_strappend("d", "$.s", R"("b")"), {2}));
+  expect(are(redis.json_strlen("d", "$.*"), {kNone, 2, kNone, kNone}));
+  expect(are(redis.json_arrappend("d", "$.l", {2, "[3]"}), {3}));
+  expect(are(redis.json_arrinsert("d", ".l", 0, "null"), {4}));
+  expect(are(redis.json_arrindex("d", "$.l", 2), {2}));
+  expect(are(redis.json_arrpop("d", ".l"), {"[3]"}));
+  expect(are(redis.json_arrpop("d", "$.l", 0), {"null"}));
+  expect(are(redis.json_arrtrim("d", "$.l", 1, 1), {1}) && are(redis.json_arrlen("d", "$.l"), {1}));
+  expect(redis.json_merge("d", "$", R"({"b":null})") && are(redis.json_objlen("d"), {3}));
+  for (const char* root : {"$", "."})
+    expect(are(redis.json_objkeys("d", root), {std::vector<std::string>{"n", "s", "l"}}));
+  expect(redis.json_clear("d", "$.l") == 1 && redis.json_del("d", "$.s") == 1);
+  expect(redis.json_get("d") == R"({"n":9007199254740993,"l":[]})" && !redis.json_get("none"));
+  expect(redis.json_mset({"d", "$.n", 1, "e", "$", R"({"n":2})"}));
+  expect(are(redis.json_mget({"d", "none", "e"}, "$.n"), {"[1]", kNone, "[2]"}));
+  expect(redis.json_resp("e")[0][2].integer() == 2 && redis.json_debug_memory("e").at(0) > 0);
+  const auto invalid = redis.results().json_set("d", "$", "{");
+  expect(!invalid && invalid.error().code() == Code::server);
+}
+
+inline void documents(Scene& scene) {
+  for (const int version : {2, 3}) use_documents(Options(scene.options).protocol(version));
+}
+
 inline void run(const std::string& name, const Options& options) {
   const std::map<std::string, void (*)(Scene&)> all = {{"extreme_durations", extreme_durations},
                                                        {"lifetimes", lifetimes},
                                                        {"pairs", pairs},
+                                                       {"documents", documents},
                                                        {"unattended_futures", unattended_futures},
                                                        {"own_writes", own_writes},
                                                        {"refused_loads", refused_loads},

@@ -29,6 +29,10 @@ def test_maps_and_ranges_of_pairs_are_arguments(nodes: Nodes):
     play(nodes, "pairs")
 
 
+def test_json_commands_have_the_same_results_in_both_protocols(nodes: Nodes):
+    play(nodes, "documents")
+
+
 def test_futures_progress_without_a_further_call(nodes: Nodes):
     play(nodes, "unattended_futures")
 

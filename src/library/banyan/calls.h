@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <banyan/interval.h>
+#include <banyan/json.h>
 #include <banyan/pairs.h>
 #include <banyan/reply.h>
 #include <banyan/words.h>
@@ -94,6 +95,7 @@ template <class Style, template <class> class R>
 class Commands {
  public:
 #include <banyan/commands.inc>
+#include <banyan/json_commands.inc>
 #include <banyan/overloads.inc>
 
   // Runs any command, for example call("OBJECT", "FREQ", key) or call<std::int64_t>(...).
