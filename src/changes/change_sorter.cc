@@ -4,6 +4,7 @@
 
 #include "base/number.h"
 #include "changes/client_forms.h"
+#include "protocols/quorum/lineage.h"
 #include "topology/slot_map.h"
 
 namespace banyan::changes {
@@ -30,6 +31,11 @@ ChangeSorter::Loss ChangeSorter::take(const Change& change, bool was_sent) {
     output_.add(shard_, {passed_, change.offset, change.is_transaction});
   }
   return loss;
+}
+
+void ChangeSorter::set_history(Bytes replid) {
+  rereads_documents_ = output_.is_server() && !quorum::Lineage::of(replid).is_marked &&
+                       quorum::epoch_of(replid) == 0;
 }
 
 KeyAction ChangeSorter::action_for(const KeyView& key, std::int64_t offset) const {
@@ -80,6 +86,8 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
     if (action == KeyAction::read) unsure_.add(key, gives_values_ ? offset : 0);
     if (action == KeyAction::apply && compares_changes_ && !use_.inputs.empty())
       unsure_.compare(key);
+    if (action == KeyAction::apply && rereads_documents_ && use_.name.starts_with("json."))
+      unsure_.add(key);
     applied_.push_back(action == KeyAction::apply);
     applied += applied_.back() ? 1U : 0U;
   }
@@ -94,10 +102,12 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
       unsure_.strays().on_copied(use_.changed[i]);
     }
   const bool is_own_input = use_.changed.size() == 1 && use_.inputs == use_.changed;
+  // Each document of JSON.MSET depends only on its own previous value.
+  const bool needs_others = !is_own_input && use_.name != "json.mset";
   const bool lacks_input = use_.reads_by_pattern
                                ? !filter_.keys.empty() || !unsure_.is_empty() ||
                                      std::ranges::any_of(use_.inputs, is_missing)
-                               : !is_own_input && std::ranges::any_of(use_.inputs, is_missing);
+                               : needs_others && std::ranges::any_of(use_.inputs, is_missing);
   // A consumer of JSON lines can ignore keys that it does not want, but not keys of another shard.
   const bool is_too_wide = applied < applied_.size() && (output_.is_server() || tenure_ != nullptr);
   auto narrowed =

@@ -39,6 +39,10 @@ class ChangeSorter {
   // `was_sent` means that the target already has the change, but its effect there has not been
   // checked.
   Loss take(const Change& change, bool was_sent);
+  // RedisJSON and valkey-json log the client's command, which can have another effect on another
+  // product. Unless this replication id is Banyan's, each changed document therefore becomes
+  // unsure.
+  void set_history(Bytes replid);
 
  private:
   KeyAction action_for(const KeyView& key, std::int64_t offset) const;
@@ -53,6 +57,7 @@ class ChangeSorter {
   const SlotTenure* const tenure_;
   const std::string shard_;
   const bool gives_values_, shares_target_, compares_changes_;
+  bool rereads_documents_ = false;
   KeyUse use_;
   std::vector<bool> applied_;  // one entry for each key that the command changes
   std::vector<Command> passed_;

@@ -126,9 +126,9 @@ Forms client_forms(Words words) {
 std::optional<std::vector<Bytes>> narrowed_form(Words words, const KeyUse& use,
                                                 const std::vector<bool>& kept) {
   const bool sets = is_one_of(use.name, {"mset", "msetnx"});
-  if (sets || is_one_of(use.name, {"del", "unlink"})) {
+  if (sets || is_one_of(use.name, {"del", "unlink", "json.mset"})) {
     std::vector<Bytes> narrowed = {sets ? "MSET" : words[0]};
-    const std::size_t step = sets ? 2 : 1;
+    const std::size_t step = use.name == "json.mset" ? 3 : sets ? 2 : 1;
     for (std::size_t i = 0; i < kept.size() && (i + 1) * step < words.size(); ++i)
       for (std::size_t word = 1; kept[i] && word <= step; ++word)
         narrowed.push_back(words[i * step + word]);

@@ -45,7 +45,10 @@ bool has_expiring_fields(const store::Entry& entry) {
 std::string describe_failure(std::span<const Bytes> words, const KeyUse& use, const Value& error) {
   const std::string key =
       use.changed.empty() ? "" : " " + resp::quoted(use.changed[0].key.substr(0, 128));
-  return fmt::format("{}{}: {}", words[0], key, error.text);
+  const Bytes hint = use.name == "restore" && error.text.starts_with("ERR Bad data format")
+                         ? " (the target may lack the type of this key, such as JSON or a filter)"
+                         : "";
+  return fmt::format("{}{}: {}{}", words[0], key, error.text, hint);
 }
 
 bool is_found(const Value& probe) {

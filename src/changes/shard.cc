@@ -149,6 +149,7 @@ void Shard::advance() {
     place_values();
     // If several changes of a key are waiting together, only the last one gets a line with a value.
     if (values_.is_reading() || (gives_values && values_.count_unread() > 0)) return;
+    if (const auto position = follower_->position()) sorter_.set_history(position->at.replid);
     const std::int64_t before = follower_->offset();
     follower_->advance(
         std::min(has_slots() ? confirmed_ : kNoLimit, values_.next_offset().value_or(kNoLimit)),
