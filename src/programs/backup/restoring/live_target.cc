@@ -7,8 +7,7 @@
 namespace banyan::backup {
 namespace {
 
-// Every server accepts an argument of kLiveBatchBytes.
-constexpr std::size_t kLiveBatchKeys = 1000, kLiveBatchBytes = std::size_t{900} << 10;
+constexpr std::size_t kLiveBatchKeys = 1000;
 
 UnixMs lasts_until(const store::Entry& entry, UnixMs expiry) {
   const auto as_time = [](UnixMs time) { return time == kNoExpiry ? INT64_MAX : time; };
@@ -37,6 +36,10 @@ Result<> LiveTarget::add_key(unsigned database, const store::Entry& entry, UnixM
   Item item{{{database, std::string(entry.key())}, keys::dump_value(entry), expiry},
             memory_need_of(entry),
             lasts_until(entry, expiry)};
+  if (check_.is_too_large(item.key)) {
+    outcome_.left_out.add(kKeySubject, item.key.key);
+    return {};
+  }
   const std::size_t bytes = item.payload.size() + item.key.key.size();
   if (filling_bytes_ + bytes > kLiveBatchBytes || filling_.size() == kLiveBatchKeys)
     TRY_DO(send_batch());

@@ -5,8 +5,10 @@
 #include <array>
 
 #include "commands/keys/dump_codec.h"
+#include "data/documents/text.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/value_commands.h"
+#include "data/values/document_body.h"
 #include "resp/request_parser.h"
 #include "resp/request_writer.h"
 #include "topology/slot_map.h"
@@ -39,7 +41,11 @@ class Construction {
     CHECK(loaded && *loaded != nullptr);  // the payload is our own
     const persist::OwnedEntry entry(*loaded);
     resp::append_command(commands_, {"DEL", temporary_});
-    persist::append_as_commands(commands_, *entry);
+    if (entry->type() == values::Type::document)
+      resp::append_command(commands_, {"JSON.SET", temporary_, "$",
+                                       json_of(values::DocumentBody::of(entry->body()))});
+    else
+      persist::append_as_commands(commands_, *entry);
     if (dumped.expiry != kNoExpiry)
       resp::append_command(commands_, {"PEXPIREAT", temporary_, std::to_string(dumped.expiry)});
     if (commands_.size() > kTransactionBytes) length_command_ = length_command(entry->type());
@@ -138,6 +144,7 @@ std::vector<Bytes> sample_command(values::Type type, Bytes key) {
     case Shape::stream:
       return {"XADD", key, "1-1", "1", "1"};
     case Shape::opaque:
+      if (type == values::Type::document) return {"JSON.SET", key, "$", "1"};
       break;
   }
   return {"RESTORE", key, "0", ""};

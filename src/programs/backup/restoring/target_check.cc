@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "commands/keys/dump_codec.h"
+#include "data/values/document_body.h"
 #include "data/values/hash_value.h"
 #include "programs/backup/restoring/piecewise.h"
 #include "topology/slot_map.h"
@@ -84,11 +86,30 @@ Result<> TargetCheck::check_type(const store::Entry& entry) {
                              command));
 }
 
+// A document travels as one argument: as the payload of RESTORE, or else as the text of JSON.SET.
+Result<> TargetCheck::check_document_size(const changes::Key& key, const store::Entry& entry) {
+  std::size_t bytes = values::DocumentBody::of(entry.body()).text_size();
+  if (bytes <= kLiveBatchBytes) return {};
+  if (!argument_limit_) argument_limit_ = read_argument_limit(servers_);
+  if (bytes <= *argument_limit_) return {};
+  TRY_DO(try_write(key, entry.type()));
+  if (!forbids_restore_) bytes = keys::dump_value(entry).size();
+  if (bytes <= *argument_limit_) return {};
+  too_large_.push_back(key);
+  if (options_.is_best_effort) return {};
+  return refused(kKeySubject, key.key,
+                 fmt::format("the document needs an argument of {} bytes, but only {} fit; raise "
+                             "proto-max-bulk-len and client-query-buffer-limit, or leave the key "
+                             "out with --best-effort",
+                             bytes, *argument_limit_));
+}
+
 Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, UnixMs) {
   constexpr std::size_t kBatchKeys = 1000;
   TRY_DO(check_type(entry));
   keys_.push_back({database, std::string(entry.key())});
   facts_.push_back({entry.type(), memory_need_of(entry)});
+  if (entry.type() == values::Type::document) TRY_DO(check_document_size(keys_.back(), entry));
   return keys_.size() < kBatchKeys ? Result<>() : check_batch();
 }
 

@@ -7,6 +7,8 @@
 // Threads       One thread, which must not be that of the main loop. The calls block.
 #pragma once
 
+#include <algorithm>
+
 #include "programs/backup/restoring/extraction.h"
 #include "programs/backup/restoring/target_questions.h"
 
@@ -15,6 +17,9 @@ namespace banyan::backup {
 struct LiveOptions {
   bool replaces = false, allows_eviction = false, is_best_effort = false;
 };
+
+// Every server accepts an argument of this size.
+inline constexpr std::size_t kLiveBatchBytes = std::size_t{900} << 10;
 
 // Returns about how much memory the key takes in a server.
 std::uint64_t memory_need_of(const store::Entry& entry);
@@ -34,6 +39,10 @@ class TargetCheck final : public Target {
   const PrimaryStates& primaries() const { return primaries_; }
   const Needs& needs() const { return needs_; }
   bool forbids_restore() const { return forbids_restore_; }
+  // Returns true for a document that --best-effort has to leave out.
+  bool is_too_large(const changes::Key& key) const {
+    return std::ranges::count(too_large_, key) > 0;
+  }
 
  private:
   struct Facts {
@@ -43,6 +52,7 @@ class TargetCheck final : public Target {
 
   Result<> look_for_slot_map();
   Result<> check_type(const store::Entry& entry);
+  Result<> check_document_size(const changes::Key& key, const store::Entry& entry);
   Result<> check_batch();
   bool is_in_sample(std::size_t index, const std::string& server);
   Result<> try_write(const changes::Key& key, values::Type type);
@@ -56,6 +66,8 @@ class TargetCheck final : public Target {
   std::set<std::tuple<std::string, std::int64_t, values::Type>> tried_kinds_;
   std::set<std::string, std::less<>> tried_prefixes_;
   std::set<Bytes> known_commands_;
+  std::optional<std::size_t> argument_limit_;
+  std::vector<changes::Key> too_large_;
   PrimaryStates primaries_;
   Needs needs_;
   Tally existing_;
