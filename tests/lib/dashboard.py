@@ -75,7 +75,7 @@ class Dashboard(Node):
         finally:
             connection.close()
 
-    def post(self, path: str, **fields) -> dict:
+    def post(self, path: str, /, **fields) -> dict:
         status, body = self.fetch(path, body=fields)
         assert status == 200, (status, body)
         return json.loads(body)

@@ -3,6 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Refusal } from "./api";
 import type { Element } from "./elements";
+import { indented, jsonTokens } from "./json_text";
 import * as text from "./text";
 import { shownBytes } from "./text";
 import type { Bytes } from "./text";
@@ -11,6 +12,7 @@ type Theirs = Partial<Element> & { error: string; type?: string };
 
 const VALUE_OF: Record<string, string> = {
   zset: "Score",
+  [text.DOCUMENT]: "JSON text",
   stream: "Fields and their values, a line for each",
 };
 const hasNames = (type: string) => type === "hash" || type === "zset" || type === "set";
@@ -30,6 +32,15 @@ function editable(value: Bytes): Bytes {
   if (typeof value !== "string" || !value.includes("\r") || hasCrLf(value)) return value;
   const bytes = [...new TextEncoder().encode(value)];
   return { hex: bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("") };
+}
+
+// The server does not store the white space of a document, but it counts against the size of a
+// change.
+function firstText(type: string, value: Bytes): string {
+  const INDENTED_BYTES_MAX = 200_000;
+  const tokens = type === text.DOCUMENT && jsonTokens(shownBytes(value));
+  const wide = tokens && indented(tokens);
+  return wide && new Blob([wide]).size <= INDENTED_BYTES_MAX ? wide : shownBytes(value);
 }
 
 function Conflict({ original, theirs }: { original: Bytes | null; theirs: Theirs }) {
@@ -61,7 +72,7 @@ export function Editor({ type, element, save, close }: EditorProps) {
   const isNew = element.version === "";
   const [name, setName] = useState(shownBytes(element.name));
   const before = editable((element.value ?? "") as Bytes);
-  const [value, setValue] = useState(shownBytes(before));
+  const [value, setValue] = useState(() => firstText(type, before));
   const [theirs, setTheirs] = useState<Theirs | null>(null);
   const [error, setError] = useState("");
   const owner = isNew || type === "string" ? "" : ` of ${shownBytes(element.name).slice(0, 80)}`;

@@ -1,4 +1,4 @@
-// The elements of a value: a string as text or indented JSON, and the other types as a table.
+// The elements of a value: a string or a small document as text, and all others as a table.
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { IndentedJson, jsonTokens } from "./json_text";
@@ -20,6 +20,7 @@ export interface Handlers {
   edit: (element: Element) => void;
   remove: (element: Element) => void;
   load: (element: Element) => void;
+  enter: (element: Element) => void;
 }
 
 const STREAM_COLUMNS_MAX = 12;
@@ -28,6 +29,7 @@ const HEADINGS: Record<string, string[]> = {
   list: ["Index", "Value"],
   set: ["Member"],
   zset: ["Member", "Score"],
+  [text.DOCUMENT]: ["Path", "Value"],
 };
 
 function Content({ value, indents }: { value: Bytes; indents: boolean }) {
@@ -68,6 +70,9 @@ function RowActions({ type, element, on }: { type: string; element: Element; on:
     <td class="actions">
       {type === "hash" && element.is_cut && !isAsking && (
         <button type="button" onClick={() => on.load(element)}>Load</button>
+      )}
+      {type === text.DOCUMENT && element.is_cut && !isAsking && (
+        <button type="button" onClick={() => on.enter(element)}>Show</button>
       )}
       {isAsking && <button type="button" class="danger" onClick={remove}>Remove it</button>}
       {canEdit && !isAsking && <Action role="edit" label="Edit" run={() => on.edit(element)} />}
@@ -152,10 +157,10 @@ function Entries({ elements, indents, on }: Props) {
   );
 }
 
-export function Elements(props: Props) {
+export function Elements(props: Props & { isWhole: boolean }) {
   const { type, elements, indents, on } = props;
   if (type === "stream") return <Entries {...props} />;
-  if (type === "string")
+  if (props.isWhole)
     return (
       <div class="whole">
         {elements[0].is_cut && <p><CutNote element={elements[0]} /></p>}

@@ -31,17 +31,28 @@ export function jsonTokens(text: string): string[] | null {
   return tokens.length > 0 && expected.length === 0 ? tokens : null;
 }
 
-export function IndentedJson({ tokens }: { tokens: string[] }) {
-  const isColoured = tokens.length <= COLOURED_TOKENS_MAX;
+// Returns the white space in front of each token.
+function spacesOf(tokens: string[]): string[] {
   let depth = 0;
-  const parts = tokens.flatMap((token, i) => {
+  return tokens.map((token, i) => {
     const last = tokens[i - 1];
     if (closes(token)) --depth;
     const startsLine = closes(token) ? !opens(last) : opens(last) || last === ",";
     const space = startsLine ? `\n${"  ".repeat(depth)}` : last === ":" ? " " : "";
     if (opens(token)) ++depth;
-    const kind = tokens[i + 1] === ":" ? "name" : /^[-\w]/.test(token) ? "literal" : "";
-    return [space, isColoured && kind ? <span class={kind}>{token}</span> : token];
+    return space;
   });
-  return <pre class="json">{isColoured ? parts : parts.join("")}</pre>;
+}
+
+export const indented = (tokens: string[]) =>
+  spacesOf(tokens).map((space, i) => space + tokens[i]).join("");
+
+export function IndentedJson({ tokens }: { tokens: string[] }) {
+  if (tokens.length > COLOURED_TOKENS_MAX) return <pre class="json">{indented(tokens)}</pre>;
+  const parts = spacesOf(tokens).flatMap((space, i) => {
+    const token = tokens[i];
+    const kind = tokens[i + 1] === ":" ? "name" : /^[-\w]/.test(token) ? "literal" : "";
+    return [space, kind ? <span class={kind}>{token}</span> : token];
+  });
+  return <pre class="json">{parts}</pre>;
 }

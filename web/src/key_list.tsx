@@ -118,7 +118,7 @@ export function KeyRows(props: KeyRowsProps) {
         </th>
         <td>
           {key?.type === "none" ? <span class="stale">deleted</span>
-          : key?.type && <span class="tag">{key.type}</span>}
+          : key?.type && <span class="tag">{text.typeName(key.type)}</span>}
         </td>
         <MemoryCells bytes={key?.bytes ?? null} />
       </tr>

@@ -94,6 +94,10 @@ export function length(from: number | null): string {
   return from === null ? UNKNOWN : span(Date.now() - from);
 }
 
+// TYPE gives this name to a JSON document.
+export const DOCUMENT = "ReJSON-RL";
+export const typeName = (type: string) => (type === DOCUMENT ? "JSON" : type);
+
 // Of a value, by its type.
 export function sizeOf(type: string, size: number): string {
   if (type === "string") return bytes(size);

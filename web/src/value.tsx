@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { download, post, Refusal } from "./api";
 import { Consumers } from "./consumers";
+import { PathForm, ROOT } from "./document_path";
 import { Editor } from "./editor";
 import { Elements, hasJson } from "./elements";
 import type { Element } from "./elements";
@@ -9,7 +10,7 @@ import { exactly, idOf } from "./key_list";
 import { Action } from "./operation";
 import { Empty, Facts, Loading } from "./parts";
 import * as text from "./text";
-import { shownBytes } from "./text";
+import { DOCUMENT, shownBytes } from "./text";
 import type { Bytes } from "./text";
 
 const careful = 1; // the dashboard then refuses what could delay a server, or asks first
@@ -29,13 +30,17 @@ interface Page {
   elements: Element[];
   version: string; // empty: the key has more than this page
   needs_confirmation: boolean;
+  path: string; // in a document; it comes from the request
 }
 
 type Change = (verb: "expire" | "delete", fields: object) => Promise<unknown>;
 
-const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
+const TYPES = ["string", "hash", "list", "set", "zset", "stream", DOCUMENT];
 const PARTS = ["Entries", "Consumer groups"];
 const FRESH: Element = { name: "", value: "", length: 0, is_cut: false, version: "" };
+
+const isWhole = (page: Page) =>
+  page.type === "string" || (page.type === DOCUMENT && page.elements[0]?.name === page.path);
 
 function usePages(home: Home, reads: number) {
   const [page, setPage] = useState<Page | null>(null);
@@ -45,14 +50,14 @@ function usePages(home: Home, reads: number) {
   const latest = useRef(0); // replies to earlier requests are outdated
   const fail = (why: Error) => setError(why.message);
   const readPage = (part: object) => post<Page>("/api/data/read", { ...home, careful, ...part });
-  const read = (from = "", confirmed = 0) => {
+  const read = (from = "", confirmed = 0, path = page?.path ?? ROOT) => {
     const request = ++latest.current;
-    return readPage({ from, confirmed }).then((more) => {
+    return readPage({ from, confirmed, path }).then((more) => {
       if (request !== latest.current) return;
       const all = [...(from && page ? page.elements : []), ...more.elements];
       // A SCAN command can return an element twice.
       const elements = [...new Map(all.map((each) => [idOf(each.name), each])).values()];
-      setPage({ ...more, elements });
+      setPage({ ...more, elements, path: more.type === DOCUMENT ? path : ROOT });
       setReadAt(Date.now());
       setHugeField(null);
       setError("");
@@ -67,7 +72,8 @@ function usePages(home: Home, reads: number) {
         setPage((last) => last && { ...last, elements: last.elements.flatMap(replace) });
     }, fail);
   useEffect(() => void read(), [reads]);
-  return { page, readAt, error, fail, read, loadField, hugeField };
+  const showPath = (path: string) => void read("", 0, path);
+  return { page, readAt, error, fail, read, showPath, loadField, hugeField };
 }
 
 // The size is not part of the request, so clients may go on writing to the key.
@@ -188,7 +194,7 @@ function Missing(props: { type: string; setType: (type: string) => void; create:
           value={props.type}
           onChange={(event) => props.setType(event.currentTarget.value)}
         >
-          {TYPES.map((each) => <option key={each}>{each}</option>)}
+          {TYPES.map((each) => <option key={each} value={each}>{text.typeName(each)}</option>)}
         </select>
         <Action role="edit" label="Create" run={props.create} />
       </div>
@@ -227,10 +233,13 @@ function Content(props: BodyProps & { indents: boolean; edit: (element: Element)
   const { page, pages } = props;
   const { edit } = changesOf(props, page.type);
   const remove = (element: Element) => void edit(element).catch(pages.fail);
-  const on = { edit: props.edit, remove, load: pages.loadField };
-  if (page.elements.length > 0)
-    return <Elements type={page.type} elements={page.elements} indents={props.indents} on={on} />;
+  const enter = (element: Element) => pages.showPath(shownBytes(element.name));
+  const on = { edit: props.edit, remove, load: pages.loadField, enter };
+  const { type, elements } = page;
+  if (elements.length > 0)
+    return <Elements {...{ type, elements, on }} indents={props.indents} isWhole={isWhole(page)} />;
   if (page.needs_confirmation) return null;
+  if (type === DOCUMENT) return <Empty title="There is no value at this path" />;
   if (TYPES.includes(page.type)) return <Empty title="There are no elements to show" />;
   return <Empty title="This type cannot be shown">You can set its expiry, or delete it.</Empty>;
 }
@@ -246,7 +255,9 @@ function Warnings({ page, pages }: BodyProps) {
   if (!page.needs_confirmation) return null;
   return (
     <Warning read={() => void pages.read(page.next, 1)}>
-      {`This key takes ${text.bytes(page.bytes)}, and may have very large elements.`}
+      {page.type === DOCUMENT && page.size > 1 ?
+        `Enter the path of a member, because all ${exactly(page.size)} names count as one element.`
+      : `This key takes ${text.bytes(page.bytes)}, and may have very large elements.`}
     </Warning>
   );
 }
@@ -258,6 +269,19 @@ function More({ page, pages }: BodyProps) {
       <button type="button" class="push" onClick={() => void pages.read(page.next)}>More</button>
     </footer>
   );
+}
+
+// A document gets a new member at a path that has no value yet.
+function EditOrAdd({ page, edit }: { page: Page; edit: (element: Element) => void }) {
+  const [first] = page.elements;
+  if (isWhole(page)) {
+    const canEdit = !first.is_cut && first.version !== "";
+    return canEdit ? <Action role="edit" label="Edit" run={() => edit(first)} /> : null;
+  }
+  const isDocument = page.type === DOCUMENT;
+  if (isDocument ? page.size > 0 : !TYPES.includes(page.type)) return null;
+  const fresh = { ...FRESH, name: isDocument ? page.path : "" };
+  return <Action role="edit" label="Add" run={() => edit(fresh)} />;
 }
 
 function Body(props: BodyProps) {
@@ -281,24 +305,23 @@ function Body(props: BodyProps) {
     return editor || <Missing type={type} setType={setNewType} create={() => setForm(FRESH)} />;
   const save = () =>
     void download("/api/export/key", { ...home, careful }, "value.csv").catch(pages.fail);
-  const [first] = page.elements;
+  const isRoot = page.path === ROOT;
   return (
     <>
       <KeyFacts page={page} readAt={pages.readAt} />
       <div class="toolbar">
         {type === "stream" && <Switch names={PARTS} isFirst={showsEntries} set={setShowsEntries} />}
         {isJson && <Switch names={["Formatted", "Raw"]} isFirst={indents} set={setIndents} />}
-        {type === "string" ?
-          !first.is_cut && <Action role="edit" label="Edit" run={() => setForm(first)} />
-        : TYPES.includes(type) && <Action role="edit" label="Add" run={() => setForm(FRESH)} />}
+        <EditOrAdd page={page} edit={setForm} />
         <span class="push" />
         <Action role="edit" label="Expiry" run={() => setForm("expiry")} />
-        {TYPES.includes(type) && <Action role="read" label="Export" run={save} />}
-        <Action role="edit" label="Delete" run={() => setForm("delete")} />
+        {isRoot && TYPES.includes(type) && <Action role="read" label="Export" run={save} />}
+        {isRoot && <Action role="edit" label="Delete" run={() => setForm("delete")} />}
       </div>
+      {type === DOCUMENT && !form && <PathForm path={page.path} show={pages.showPath} />}
       {editor}
       {form === "expiry" && <ExpiryForm change={change} close={close} />}
-      {form === "delete" && <DeleteForm page={page} change={change} close={close} />}
+      {form === "delete" && isRoot && <DeleteForm page={page} change={change} close={close} />}
       <Warnings {...props} />
       <div class="scroll flush elements" tabIndex={0} role="group" aria-label="Elements">
         {type === "stream" && !showsEntries ?
@@ -324,7 +347,7 @@ export function Value({ home, reads, onChange, close }: ValueProps) {
     <section class="panel value" aria-label="Value">
       <header>
         <h2 class="mono">{shownBytes(home.key) || "(empty name)"}</h2>
-        {page && page.type !== "none" && <span class="tag">{page.type}</span>}
+        {page && page.type !== "none" && <span class="tag">{text.typeName(page.type)}</span>}
         <div class="toolbar push">
           <button type="button" onClick={() => void pages.read()}>Refresh</button>
           <button type="button" onClick={close}>Close</button>

@@ -81,15 +81,19 @@ void write_element(json::Writer& out, json::Members first, const Element& elemen
 void read_key(const Call& call) {
   const std::optional<Home> home = home_for(call);
   if (!home) return;
+  const Result<std::string> path = simple_path(call.text("path"));
+  if (!path) return call.refuse(Status::bad_request, path.error().describe());
   PageRequest request{.home = *home,
                       .key = call.text("key"),
                       .from = call.text("from"),
+                      .path = *path,
                       .is_careful = is_careful(call),
                       .is_confirmed = call.number("confirmed", 0) != 0};
   if (call.find("field") != nullptr) request.field = call.text("field");
   read_page(call.context.caller, std::move(request), [call](const Result<Page>& page) {
     if (!page) return refuse_for_server(call, page.error());
-    const bool is_single = page->type == "string" || call.find("field") != nullptr;
+    const bool is_single =
+        page->type == "string" || page->type == kDocumentType || call.find("field") != nullptr;
     const std::int64_t shown_max =
         is_single && page->elements.size() == 1 ? kStringBytesMax : kShownBytesMax;
     const auto write_row = [shown_max](json::Writer& out, const Element& element) {
@@ -180,8 +184,11 @@ Result<Edit> edit_in(const Call& call) {
     return fail(
         "'fields' is only for a new stream entry, and must hold 1 to 1000 fields, each followed by "
         "its value");
-  if (size_command_of(change.type).empty())
+  if (change.type == kDocumentType) {
+    TRY(change.name, simple_path(change.name));
+  } else if (size_command_of(change.type).empty()) {
     return fail("values of this type cannot be edited here");
+  }
   std::int64_t bytes = std::ssize(change.name) + std::ssize(change.value);
   for (const std::string& word : change.fields) bytes += std::ssize(word);
   if (change.is_careful &&
@@ -333,17 +340,23 @@ void settle_entry(const Call& call, Bytes action) {
              refuse_unless_done);
 }
 
-constexpr Field kType = {"type", Type::text, true, "string, hash, set, zset, list or stream."};
+constexpr Field kType = {
+    "type", Type::text, true,
+    "string, hash, set, zset, list, stream, or ReJSON-RL for a JSON document."};
 constexpr Field kSize = {"size", Type::number, false, "If given, the key must have this size."};
 constexpr Field kConfirmed = {"confirmed", Type::number, false,
                               "With `careful`, 1 reads elements even if they may be huge."};
-constexpr Field kRead[] = {kKeyField,
-                           kKeyGroupField,
-                           kDatabaseField,
-                           kCarefulField,
-                           kConfirmed,
-                           {"from", Type::text, false, "The `next` of the previous page."},
-                           {"field", Type::text, false, "Reads only this field of a hash."}};
+constexpr Field kRead[] = {
+    kKeyField,
+    kKeyGroupField,
+    kDatabaseField,
+    kCarefulField,
+    kConfirmed,
+    {"from", Type::text, false, "The `next` of the previous page."},
+    {"field", Type::text, false, "Reads only this field of a hash."},
+    {"path", Type::text, false,
+     "Reads this value of a JSON document, such as $.users[3]. A small value is one element with "
+     "JSON text. A large one has an element for each child."}};
 constexpr Field kEdit[] = {
     kKeyField,
     kKeyGroupField,
@@ -351,11 +364,13 @@ constexpr Field kEdit[] = {
     kType,
     kCarefulField,
     kConfirmed,
-    {"name", Type::text, false, "A field, a member, an index or an entry ID. Omit it to append."},
+    {"name", Type::text, false,
+     "A field, a member, an index, an entry ID or a path in a document. Omit it to append."},
     {"version", Type::text, false,
      "The version that was read. If it is omitted, the element must not exist."},
     {"value", Type::text, false,
-     "The new value; empty for a set. If it is omitted, the element is removed."},
+     "The new value; empty for a set, and JSON text for a document. If it is omitted, the element "
+     "is removed."},
     {"fields", Type::texts, false,
      "Instead of `value`, for a new stream entry: field, value, ..."}};
 constexpr Field kDelete[] = {

@@ -1,6 +1,7 @@
 // The routes that return counts, search results and elements as CSV.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "programs/dashboard/api_data.h"
@@ -69,7 +70,9 @@ Result<> append_page(std::string& table, const Page& page) {
     for (std::size_t i = 0; i + 1 < fields.size(); i += 2)
       table += fmt::format("{},{},{}\r\n", name, csv_cell(fields[i]), csv_cell(fields[i + 1]));
     if (!fields.empty()) continue;
-    if (element.length > (page.type == "string" ? kStringBytesMax : kShownBytesMax))
+    const bool may_be_long = page.type == "string" || page.type == kDocumentType;
+    if (element.length > std::min<std::int64_t>(std::ssize(element.value),
+                                                may_be_long ? kStringBytesMax : kShownBytesMax))
       return fail(kTooLong);
     table += fmt::format("{},{}\r\n", name, csv_cell(element.value));
   }

@@ -37,6 +37,10 @@ elseif kind == 'hash' then now = redis.call('HGET', key, name)
 elseif kind == 'set' then now = redis.call('SISMEMBER', key, name) == 1 and ''
 elseif kind == 'zset' then now = redis.call('ZSCORE', key, name)
 elseif kind == 'stream' then now = removes and ''
+elseif kind == 'ReJSON-RL' then
+  local memory = redis.call('JSON.DEBUG', 'MEMORY', key, name)[1]
+  if memory and memory > tonumber(ARGV[8]) then return {'', memory, ''} end
+  if memory then now = string.sub(redis.call('JSON.GET', key, name), 2, -2) end
 elseif kind == 'list' and name ~= '' then
   size = redis.call('LLEN', key)
   if index < 0 then index = index + size end
@@ -55,6 +59,7 @@ if found ~= version then return {now, now and #now or 0, found} end
 if removes and not now then return 1 end
 )";
 
+// valkey-json removes the expiry of a document whose root is set.
 constexpr Bytes kChange = R"(
 if wanted == 'string' then
   if removes then redis.call('UNLINK', key)
@@ -69,11 +74,20 @@ elseif wanted == 'hash' then
   end
 elseif wanted == 'stream' then
   if not removes then
-    redis.call('XADD', key, name == '' and '*' or name, unpack(ARGV, 9, 8 + ARGV[8]))
+    redis.call('XADD', key, name == '' and '*' or name, unpack(ARGV, 10, 9 + ARGV[9]))
   elseif redis.call('XDEL', key, name) == 0 then return {false, 0, ''} end
 elseif wanted == 'set' then redis.call(removes and 'SREM' or 'SADD', key, name)
 elseif wanted == 'zset' then
   if removes then redis.call('ZREM', key, name) else redis.call('ZADD', key, value, name) end
+elseif wanted == 'ReJSON-RL' then
+  if removes then redis.call('JSON.DEL', key, name) return 1 end
+  local ttl = redis.call('PTTL', key)
+  local stored = redis.pcall('JSON.SET', key, name, value)
+  if not stored then
+    return {ok = 'The path does not lead into an object, or the value is nested too deeply.'}
+  end
+  if stored.err then return stored end
+  if ttl >= 0 and redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, ttl) end
 elseif removes then
   local mark = redis.sha1hex(found .. size) .. ' removed'
   redis.call('LSET', key, name, mark)
@@ -89,9 +103,15 @@ client::Words change_if_as_seen(const Home& home, const SeenKey& seen, Bytes cha
 if redis.call('TYPE', KEYS[1]).ok ~= ARGV[1] then return 0 end
 if ARGV[2] ~= '' and redis.call(ARGV[2], KEYS[1]) ~= tonumber(ARGV[3]) then return 0 end
 )";
+  constexpr Bytes kCheckDocument = R"(
+local size = redis.call('JSON.ARRLEN', KEYS[1], '$')[1] or
+  redis.call('JSON.OBJLEN', KEYS[1], '$')[1]
+if (size or 1) ~= tonumber(ARGV[3]) then return 0 end
+)";
+  const Bytes more_checks = seen.size && seen.type == kDocumentType ? kCheckDocument : "";
   const Bytes size_command = seen.size ? size_command_of(seen.type) : "";
   return guarded_script(
-      home, fmt::format("{}{} return 1", kCheck, change), {seen.key},
+      home, fmt::format("{}{}{} return 1", kCheck, more_checks, change), {seen.key},
       {seen.type, std::string(size_command), std::to_string(seen.size.value_or(0)), argument});
 }
 
@@ -143,6 +163,7 @@ client::Words change_element(const Home& home, const Edit& edit) {
       edit.value,
       std::to_string(kComparedBytesMax),
       std::to_string(edit.is_careful && !edit.is_confirmed ? 2 * kComparedBytesMax : 0),
+      std::to_string(kComparedMemoryMax),
       std::to_string(edit.fields.size())};
   arguments.insert(arguments.end(), edit.fields.begin(), edit.fields.end());
   return guarded_script(home, fmt::format("{}{}", kCompare, kChange), {edit.key}, arguments);

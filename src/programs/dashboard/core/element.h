@@ -3,7 +3,7 @@
 //
 // Vocabulary   The *version* of an element is the SHA-1 of its value. It is empty if the element
 //              does not exist, or is too long to be compared. An element has a *name* if its type
-//              provides one: a field, a member, an index or an entry ID.
+//              provides one: a field, a member, an index, an entry ID or a path in a document.
 // Invariants   An element is changed only if it still has the version that the user has seen. Keys
 //              and fields keep their expiry times. A script checks the length of a value before it
 //              reads it, wherever a command for that exists.
@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "programs/dashboard/core/document_path.h"
 #include "programs/dashboard/core/key_home.h"
 
 namespace banyan::dashboard {
@@ -22,6 +23,8 @@ namespace banyan::dashboard {
 inline constexpr std::int64_t kStringBytesMax = 1 << 20, kShownBytesMax = 32 << 10;
 // A script needs about a millisecond to read and compare a value of this length.
 inline constexpr std::int64_t kComparedBytesMax = 128 << 10;
+// No command tells the length of a document's text, so its memory decides whether it is read.
+inline constexpr std::int64_t kComparedMemoryMax = 2 * kComparedBytesMax;
 
 struct Element {
   std::string name = {};
@@ -35,7 +38,7 @@ Element make_element(std::string name, std::string value);
 std::string version_of(Bytes value);
 // Returns the version of a key that consists of these elements, in any order.
 std::string version_of_all(const std::vector<Element>& elements);
-// Returns STRLEN, HLEN and so on, or an empty text for a type that cannot be shown.
+// Returns STRLEN, HLEN and so on, or an empty text for a type without such a command.
 Bytes size_command_of(Bytes type);
 
 struct Edit {
@@ -50,7 +53,7 @@ struct Edit {
 //   1                           The element has been changed.
 //   [value, length, version]    The element is different. The version of a long value is empty.
 //   a bulk string               The key has this other type.
-//   a simple string             The change would delay the server, for this reason.
+//   a simple string             This is why the change is impossible, or would delay the server.
 client::Words change_element(const Home& home, const Edit& edit);
 
 struct SeenKey {

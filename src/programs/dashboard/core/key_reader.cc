@@ -26,6 +26,17 @@ std::int64_t position_in(Bytes text) {
   return position;
 }
 
+// The reply to a simple path is a list. Returns the number in it, or -1 if there is none.
+std::int64_t number_at_path(const Value& reply) {
+  return reply.items.empty() || reply.items[0].is_null() ? -1 : reply.items[0].integer;
+}
+
+// JSON.GET puts the value into brackets. The length is -1 if there is no value.
+Element element_at_path(std::string path, const Value& reply) {
+  if (reply.text.size() <= 2) return {.length = -1};
+  return make_element(std::move(path), reply.text.substr(1, reply.text.size() - 2));
+}
+
 class PageReader final : public std::enable_shared_from_this<PageReader> {
  public:
   PageReader(Caller& caller, PageRequest request, OnPage on_page)
@@ -47,6 +58,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
   static constexpr std::size_t kAll = ~std::size_t{0};
 
   const std::string& key() const { return request_.key; }
+  bool is_document() const { return page_.type == kDocumentType; }
   bool asks_first() const { return request_.is_careful && !request_.is_confirmed; }
 
   // An error in one of the first `needed` replies ends the read.
@@ -72,6 +84,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
     page_.ttl_ms = replies[1].integer;
     memory_ = {replies[2].integer, replies[3].integer, replies[4].integer, request_.home.is_banyan};
     if (memory_.by_many > 0) page_.memory = memory_.by_many;
+    if (is_document()) return measure_document();
     const Bytes command = size_command_of(page_.type);
     if (command.empty()) return finish();
     ask({{std::string(command), key()}}, kAll, [this](Replies& size) {
@@ -92,6 +105,61 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
       element.length = page_.size;
       if (page_.size <= kStringBytesMax) element.version = version_of(element.value);
       finish();
+    });
+  }
+
+  // ---- Documents: a small value is one element. The children of a large one are read like the
+  // fields of a hash, and the memory of a child stands for its length until it has been read.
+
+  void measure_document() {
+    const std::string& path = request_.path;
+    const std::vector<client::Words> commands = {{"JSON.DEBUG", "MEMORY", key(), path},
+                                                 {"JSON.ARRLEN", key(), path},
+                                                 {"JSON.OBJLEN", key(), path}};
+    ask(commands, kAll, [this](Replies& replies) {
+      const std::int64_t memory = number_at_path(replies[0]), length = number_at_path(replies[1]);
+      if (memory < 0) return finish();
+      read_document(memory, std::max(length, number_at_path(replies[2])), length >= 0);
+    });
+  }
+
+  // `children` is -1 unless the value is an array or an object.
+  void read_document(std::int64_t memory, std::int64_t children, bool is_array) {
+    page_.size = children < 0 ? 1 : children;
+    if (children > 0 && (memory > kComparedMemoryMax || !request_.from.empty()))
+      return read_children(is_array);
+    page_.needs_confirmation = asks_first() && memory > kUnaskedBytesMax;
+    if (page_.needs_confirmation) return finish();
+    ask({{"JSON.GET", key(), request_.path}}, kAll, [this, children, is_array](Replies& replies) {
+      Element whole = element_at_path(request_.path, replies[0]);
+      if (children > 0 && whole.length > kComparedBytesMax) return read_children(is_array);
+      if (whole.length >= 0) page_.elements.push_back(std::move(whole));
+      finish();
+    });
+  }
+
+  void read_children(bool is_array) {
+    const std::int64_t first = position_in(request_.from);
+    const std::int64_t end = std::min(first + kRequestElementsMax, page_.size);
+    // No command returns only some of the names of an object.
+    if (!is_array && asks_first() && page_.size > kListedFieldsMax) {
+      page_.needs_confirmation = true;
+      page_.next = std::to_string(first);
+      return finish();
+    }
+    if (end < page_.size) page_.next = std::to_string(end);
+    if (is_array) {
+      for (std::int64_t i = first; i < end; ++i)
+        page_.elements.push_back({.name = fmt::format("{}[{}]", request_.path, i)});
+      return measure_fields();
+    }
+    ask({{"JSON.OBJKEYS", key(), request_.path}}, kAll, [this, first, end](Replies& replies) {
+      for (const Value& names : replies[0].items)
+        for (std::int64_t i = first; i < std::min(end, std::ssize(names.items)); ++i) {
+          const Bytes name = names.items[static_cast<std::size_t>(i)].text;
+          page_.elements.push_back({.name = path_of_member(request_.path, name)});
+        }
+      measure_fields();
     });
   }
 
@@ -131,16 +199,19 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
     if (page_.elements.empty()) return finish();
     std::vector<client::Words> commands;
     commands.reserve(page_.elements.size());
-    for (const Element& each : page_.elements) commands.push_back({"HSTRLEN", key(), each.name});
+    for (const Element& each : page_.elements)
+      commands.push_back(is_document() ? client::Words{"JSON.DEBUG", "MEMORY", key(), each.name}
+                                       : client::Words{"HSTRLEN", key(), each.name});
     ask(commands, kAll, [this](Replies& lengths) {
       for (std::size_t i = 0; i < lengths.size(); ++i)
-        page_.elements[i].length = lengths[i].integer;
+        page_.elements[i].length = is_document() ? number_at_path(lengths[i]) : lengths[i].integer;
       read_values(0);
     });
   }
 
   // Returns whether a value is worth reading. Of a long one, only the beginning will be shown.
   bool wants_value(std::int64_t length) const {
+    if (is_document()) return length <= kShownBytesMax;
     if (request_.field) return !asks_first() || length <= kUnaskedBytesMax;
     return length <= kShownBytesMax || (length <= kUnaskedBytesMax && bytes_ < kPageBytes);
   }
@@ -155,7 +226,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
       if (!asked.empty() && bytes > kRequestBytes) break;
       bytes_ += element.length;
       asked.push_back(end);
-      commands.push_back({"HGET", key(), element.name});
+      commands.push_back({is_document() ? "JSON.GET" : "HGET", key(), element.name});
     }
     if (asked.empty()) {
       page_.needs_confirmation = request_.field && !wants_value(page_.elements[0].length);
@@ -166,7 +237,8 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
     ask(commands, kAll, [this, asked, end](Replies& values) {
       for (std::size_t i = 0; i < asked.size(); ++i) {
         Element& element = page_.elements[asked[i]];
-        element = make_element(std::move(element.name), std::move(values[i].text));
+        element = is_document() ? element_at_path(std::move(element.name), values[i])
+                                : make_element(std::move(element.name), std::move(values[i].text));
         if (values[i].is_null()) element.length = -1;
       }
       read_values(end);
@@ -257,7 +329,8 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
 
   void finish() {
     // Comparing a version means reading the page again, which must not need a confirmation.
-    if (request_.from.empty() && page_.next.empty() && !request_.field && !request_.is_confirmed)
+    if (request_.from.empty() && page_.next.empty() && !request_.field && request_.path == "$" &&
+        !request_.is_confirmed && !page_.needs_confirmation)
       page_.version = version_of_all(page_.elements);
     on_page_(std::move(page_));
   }

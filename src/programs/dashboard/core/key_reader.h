@@ -26,6 +26,7 @@ struct PageRequest {
   std::string key;
   std::string from = {};                  // the `next` of the previous page
   std::optional<std::string> field = {};  // of a hash: read only this one
+  std::string path = "$";                 // of a document: read the value at this simple path
   bool is_watched = false;                // `home` is a session with WATCH, which must be kept
   bool is_careful = false;                // a key that may have a huge element needs a confirmation
   bool is_confirmed = false;              // the user accepts that huge elements delay the server
