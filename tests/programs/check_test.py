@@ -8,6 +8,7 @@ from pathlib import Path
 from lib.aof import folder, wait_rewritten
 from lib.cluster import make_cluster, slot_of
 from lib.digest import first_difference
+from lib.json_examples import large_text, use_documents
 from lib.load import fill, fill_filters
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.resp import encode
@@ -102,6 +103,23 @@ def test_the_data_of_a_second_can_be_had_back(nodes: Nodes):
     redis.start()
     assert redis.call("GET", "a") == b"2"
     assert (folder / "appendonly.aof.1.incr.aof").read_bytes() == text
+
+
+def test_documents_are_checked_and_printed_exactly(nodes: Nodes):
+    node = nodes.banyan(appendonly="yes", rdbchecksum="no", rdbcompression="no")
+    use_documents(node.client(), "small")
+    node.call("JSON.SET", "large", "$", large_text(300))
+    node.call("SAVE")
+    texts = {key: node.call("JSON.GET", key).decode() for key in ("small", "large")}
+    node.stop()
+    assert run(program(), "aof", folder(node) / "appendonly.aof.manifest")[0] == 0
+    file = node.folder / "dump.rdb"
+    code, said = run(program(), "rdb", "--json", file)
+    assert code == 0 and {item["key"]: item["value"] for item in json.loads(said)} == texts
+    assert run(program(), "rdb", file)[0] == 0
+    file.write_bytes(file.read_bytes().replace(b'"title":', b'"title";'))
+    code, said = run(program(), "rdb", file)
+    assert code == 1 and "large" in said and "invalid JSON" in said, said
 
 
 def test_an_rdb_file_as_json_holds_what_the_node_holds(nodes: Nodes):
