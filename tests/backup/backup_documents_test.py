@@ -1,5 +1,6 @@
 """Backups and restores of JSON documents."""
 import os
+import time
 
 from backup.ledger import url
 from backup.log_test import QUICK
@@ -9,6 +10,7 @@ from lib.backup import Destination, Recorder
 from lib.cluster import make_cluster
 from lib.json_examples import each_command, large_text, use_documents
 from lib.nodes import Nodes
+from lib.wait import wait_until
 from relay.copies import rows_of
 from relay.shards_test import PATIENT
 
@@ -22,8 +24,9 @@ def test_documents_are_restored_to_a_time(nodes: Nodes):
     use_documents(source.client(), "old", "new")
     source.call("JSON.MSET", "a", "$", 1, "b", "$", "[]")
     source.call("JSON.DEL", "large", "$.rows[10:20]")
-    then, wanted = ("--until", f"{recorder.wait_stored():.3f}"), rows_of(source)
-    recorder.wait_stored()
+    moment, wanted = recorder.wait_stored(), rows_of(source)
+    then = ("--until", f"{moment:.3f}")
+    wait_until(lambda: time.time() > moment + 0.01, "that time has passed")
     source.call("JSON.CLEAR", "large")
     assert recorder.stop() == 0
     assert rows_of(destination.restored(*then)) == wanted
