@@ -165,6 +165,7 @@ if(BANYAN_TESTS)  # what tests use from above their folder
   target_link_libraries(curl_test banyan_http)
   target_link_libraries(options_test banyan_os)
   target_link_libraries(sketches_test banyan_persist)
+  target_link_libraries(active_test banyan_catalog)
   target_link_libraries(transport_test banyan_sim)
   target_link_libraries(client_test banyan_sim)
   target_link_libraries(proxy_test banyan_sim)

@@ -111,6 +111,9 @@ void Change::erase_key() {
 void Change::replace(Bytes location, Value by) {
   if (location.empty()) return set_root(Document(by));
   edit([&](Document& document) { editor_.replace(document, location, by); });
+  // Active sites must be able to tell a replacement from a new member.
+  if (logs_edits_ && call_.db.context().site != nullptr)
+    return log("JSON.SET", location, std::array<std::string, 2>{json_of(by), "XX"});
   log_value(location, by);
 }
 

@@ -1,5 +1,7 @@
 #include "node/active/site_feeds.h"
 
+#include "protocols/active/document_edit.h"
+
 namespace banyan::node {
 
 namespace {
@@ -125,6 +127,11 @@ bool SiteFeeds::send(Feed& feed) {
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
     if (lacking.empty()) continue;
+    if (feed.protocol < active::kProtocolOfDocuments && has_documents(section)) {
+      answer_error(*std::exchange(feed.pull, std::nullopt),
+                   "ERR " + context_.refuse_documents(feed.site), true);
+      return false;
+    }
     out.number(1);
     section.had->without(lacking).empty() ? section.pack(out) : section.narrowed(lacking).pack(out);
   }

@@ -42,9 +42,23 @@ struct Reading {
 // All commands that site_rules.cc lets into the log, sorted by name.
 constexpr Reading kReadings[] = {
     {"append", Action::change},
-    {"bf.add", Action::change, Type::opaque, Shape::nothing, 3, Change::items},
-    {"bf.madd", Action::change, Type::opaque, Shape::nothing, 3, Change::items},
+    {"bf.add", Action::change, Type::filter, Shape::nothing, 3, Change::items},
+    {"bf.insert", Action::change, Type::filter},
+    {"bf.loadchunk", Action::change, Type::filter},
+    {"bf.madd", Action::change, Type::filter, Shape::nothing, 3, Change::items},
+    {"bf.reserve", Action::change, Type::filter},
     {"bitfield", Action::change, Type::string, Shape::nothing, 4, Change::range},
+    {"cf.add", Action::change, Type::filter},
+    {"cf.addnx", Action::change, Type::filter},
+    {"cf.compact", Action::change, Type::filter, Shape::nothing, 2},
+    {"cf.del", Action::change, Type::filter},
+    {"cf.insert", Action::change, Type::filter},
+    {"cf.insertnx", Action::change, Type::filter},
+    {"cf.loadchunk", Action::change, Type::filter},
+    {"cf.reserve", Action::change, Type::filter},
+    {"cms.incrby", Action::change, Type::filter},
+    {"cms.initbydim", Action::change, Type::filter},
+    {"cms.initbyprob", Action::change, Type::filter},
     {"decr", Action::change, Type::string, Shape::one, 2, Change::sum},
     {"decrby", Action::change, Type::string, Shape::amount, 3, Change::sum},
     {"del", Action::remove_key, Type::string, Shape::nothing, 2},
@@ -60,6 +74,14 @@ constexpr Reading kReadings[] = {
     {"incr", Action::change, Type::string, Shape::one, 2, Change::sum},
     {"incrby", Action::change, Type::string, Shape::amount, 3, Change::sum},
     {"incrbyfloat", Action::change, Type::string, Shape::amount, 3, Change::real_sum},
+    {"json.arrappend", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.arrinsert", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.arrpop", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.arrtrim", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.del", Action::change, Type::document, Shape::nothing, 3, Change::path},
+    {"json.numincrby", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.set", Action::change, Type::document, Shape::nothing, 4, Change::path},
+    {"json.strappend", Action::change, Type::document, Shape::nothing, 4, Change::path},
     {"linsert", Action::list, Type::list, Shape::nothing, 5},
     {"lpop", Action::list, Type::list, Shape::nothing, 2},
     {"lpush", Action::list, Type::list},
@@ -72,7 +94,7 @@ constexpr Reading kReadings[] = {
     {"pexpireat", Action::deadline},
     {"pfadd", Action::change, Type::string, Shape::nothing, 2},
     {"pfcount", Action::change, Type::string, Shape::nothing, 2},
-    {"restore", Action::put, Type::opaque, Shape::nothing, 4},
+    {"restore", Action::put, Type::filter, Shape::nothing, 4},
     {"rpop", Action::list, Type::list, Shape::nothing, 2},
     {"rpush", Action::list, Type::list},
     {"sadd", Action::put, Type::set, Shape::names},
@@ -81,6 +103,9 @@ constexpr Reading kReadings[] = {
     {"setnx", Action::put, Type::string, Shape::value},
     {"setrange", Action::change, Type::string, Shape::nothing, 4, Change::range},
     {"srem", Action::remove, Type::set, Shape::names},
+    {"topk.add", Action::change, Type::filter},
+    {"topk.incrby", Action::change, Type::filter},
+    {"topk.reserve", Action::change, Type::filter},
     {"unlink", Action::remove_key, Type::string, Shape::nothing, 2},
     {"xack", Action::group, Type::stream, Shape::nothing, 4},
     {"xadd", Action::put, Type::stream, Shape::nothing, 5},
@@ -97,13 +122,16 @@ constexpr Reading kReadings[] = {
     {"zrem", Action::remove, Type::sorted_set, Shape::names},
 };
 static_assert(std::ranges::is_sorted(kReadings, {}, &Reading::name));
-constexpr Reading kOpaqueReading{"", Action::change, Type::opaque, Shape::nothing, 2};
+
+// A DUMP of a document begins with the type of module values, and the name "ReJSON-RL".
+bool is_dump_of_document(Bytes value) {
+  return value.starts_with("\x07\x81\x45\xe2\x52\x38\xdf\x91\x2c");
+}
 
 const Reading* reading_of(const Write& write) {
   const std::string name = lower(write.words[0]);
   const auto found = std::ranges::lower_bound(kReadings, Bytes(name), {}, &Reading::name);
   const Reading* reading = found != std::end(kReadings) && found->name == name ? found : nullptr;
-  if (reading == nullptr && name.contains('.')) reading = &kOpaqueReading;
   return reading != nullptr && write.words.size() >= reading->words_min ? reading : nullptr;
 }
 
@@ -159,6 +187,12 @@ void read_particulars(const Write& write, Edit& edit) {
       edit.cells = {{words[6], words[7]}};
       return;
     case short_name("restore"):
+      edit.cells[0].value = words[3];
+      if (is_dump_of_document(words[3])) edit.type = Type::document;
+      return;
+    case short_name("json.set"):
+      if (words[2] != "$") return;
+      edit.action = Action::put;
       edit.cells[0].value = words[3];
       return;
     case short_name("xadd"):  // key [MAXLEN 0] id ...; MAXLEN 0 creates an empty stream
@@ -224,7 +258,7 @@ Type type_of(const store::Entry& entry) {
     case values::Shape::opaque:
       break;
   }
-  return Type::opaque;
+  return entry.type() == values::Type::document ? Type::document : Type::filter;
 }
 
 Edit read_edit(const Write& write, std::size_t word) {
@@ -282,7 +316,10 @@ Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
   if (type == Type::set) return {"SADD", key, cell.name};
   if (type == Type::hash) return {"HSET", key, cell.name, cell.value};
   if (type == Type::sorted_set) return {"ZADD", key, cell.value, cell.name};
-  if (type == Type::opaque) return {"RESTORE", key, "0", cell.value, "REPLACE"};
+  if (type == Type::document && !is_dump_of_document(cell.value))
+    return {"JSON.SET", key, "$", cell.value};
+  if (type == Type::filter || type == Type::document)
+    return {"RESTORE", key, "0", cell.value, "REPLACE"};
   return {"SET", key, cell.value, "KEEPTTL"};
 }
 

@@ -16,14 +16,14 @@ class Entry;
 namespace banyan::active {
 
 // If concurrent writes give a key different types, the type that comes later in this list wins.
-enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, opaque, string };
-inline constexpr std::size_t kTypes = 7;
+enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, document, string };
+inline constexpr std::size_t kTypes = 8;
 Type type_of(const store::Entry& entry);
 
-// Sums and bits give the same result in any order, and so do most items (bloom_additions.h) and
-// ranges (bit_ranges.h).
-enum class Change : std::uint8_t { sum, bit, items, range, real_sum, field_deadline, other };
-inline constexpr std::size_t kChanges = 7;
+// Sums and bits give the same result in any order, and so do most items (bloom_additions.h),
+// ranges (bit_ranges.h) and edits at paths (document_paths.h).
+enum class Change : std::uint8_t { sum, bit, items, range, path, real_sum, field_deadline, other };
+inline constexpr std::size_t kChanges = 8;
 
 struct Edit {
   enum class Action : std::uint8_t {
@@ -39,7 +39,7 @@ struct Edit {
     group,  // changes a consumer group of a stream
   };
   struct Cell {
-    Bytes name{};  // empty for a string or a filter
+    Bytes name{};  // empty for a string, a filter or a document
     Bytes value{};
   };
 
@@ -83,7 +83,7 @@ std::uint64_t name_hash(Bytes text, std::uint64_t seed = 0, bool has_length = tr
 using Command = std::vector<Bytes>;
 // Returns the library that a FUNCTION command concerns, or an empty name if it may concern all.
 Bytes library_in(const Command& words);
-// For a string, the command keeps the key's deadline.
+// For a string, the command keeps the key's deadline. A document is given as its text or its DUMP.
 Command put_command(Type type, Bytes key, const Edit::Cell& cell);
 Command remove_command(Type type, Bytes key, Bytes cell);
 Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);

@@ -61,7 +61,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
 std::size_t KeyHistory::memory_bytes() const {
   return cells_.size() * (sizeof(Cell) + (type_ == Type::hash ? 800 : 400)) +
          additions_.size() * 320 + lapses_ * 160 + stream_cells_ * 400 +
-         (stream_ != nullptr ? 2048 : 0) +
+         (stream_ != nullptr ? 2048 : 0) + paths_.memory_bytes() +
          (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
           replacements_.size()) *
              100;
@@ -252,9 +252,11 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
     std::erase_if(cell.deadlines, [&](const Changed& each) { return by.has_seen(each.dot); });
     return touch(name);
   }
-  const bool commutes = edit.change == Change::sum || edit.change == Change::bit ||
-                        edit.change == Change::items ||
-                        (edit.change == Change::range && ranges_.take(write, by));
+  const bool commutes =
+      edit.change == Change::sum || edit.change == Change::bit || edit.change == Change::items ||
+      (edit.change == Change::range && ranges_.take(write, by)) ||
+      (edit.change == Change::path &&
+       paths_.take(write, by, by.has_seen(cell.repaired) && cell.revivals.empty()));
   if (std::ranges::any_of(cell.changed, [&](const auto& kind) {
         return !(commutes && kind.first == edit.change) && !by.has_seen(kind.second);
       }))
@@ -281,7 +283,8 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
     cell.renewals.set_deadline(by, edit.field_deadline());
   }
   if (!is_shown_)
-    steps_.push_back({is_deadline ? cell.longest_deadline() : write.raw, name, std::nullopt});
+    steps_.push_back(
+        {is_deadline ? cell.longest_deadline() : write.raw, name, std::nullopt, by.dot});
 }
 
 void KeyHistory::report_conflict(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,

@@ -35,6 +35,7 @@
 
 #include "protocols/active/bit_ranges.h"
 #include "protocols/active/bloom_additions.h"
+#include "protocols/active/document_paths.h"
 #include "protocols/active/expiry.h"
 #include "protocols/active/list_history.h"
 #include "protocols/active/renewals.h"
@@ -151,6 +152,7 @@ class KeyHistory {
   struct Step {
     Bytes command, cell;
     std::optional<Author> repairer;
+    Dot dot{};
   };
   using IsRemoved = std::function<bool(const Dot&)>;
 
@@ -183,6 +185,7 @@ class KeyHistory {
   void show_cell(Bytes name, Block& out, Findings& found);
   bool replay_sum(Bytes name, Block& out, Findings& found);
   void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
+  void run_edits(std::set<Dot> dots, Block& out, Findings& found);
   bool run_change(Bytes command, Bytes name, Block& out, Findings& found) const;
   std::optional<UnixMs> answer_to_field_expiry(Bytes name, const Author& by,
                                                const store::Entry& entry, UnixMs now) const;
@@ -205,6 +208,7 @@ class KeyHistory {
   std::size_t stream_cells_ = 0;  // the number of stream cells that were taken
   BloomAdditions items_;
   BitRanges ranges_;
+  DocumentPaths paths_;
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
   Renewals renewals_;

@@ -16,7 +16,7 @@ bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
   if (edit.is_expiry || !type_) return false;
   if (*type_ == Type::list || *type_ == Type::stream) return steps_.empty() && touched_.empty();
   // The answer to a removal depends on the deadline in the keyspace, which must be up to date.
-  return *type_ == Type::string && touched_.contains({}) && additions_.size() >= kManyAdditions &&
+  return *type_ >= Type::document && touched_.contains({}) && additions_.size() >= kManyAdditions &&
          entry != nullptr && !entry->has_expiry() && deadline() == kNoExpiry;
 }
 
@@ -126,6 +126,8 @@ void KeyHistory::show_cells(Block& out, Findings& found) {
     if (step.repairer) {
       out.run(database_, Writes(step.command, database_, 0).next()->words);
       replay(step.cell, &*step.repairer, out, found);
+    } else if (type_ == Type::document) {
+      run_edits({step.dot}, out, found);
     } else if (!run_change(step.command, step.cell, out, found)) {
       found.repairs.emplace_back(step.cell);
     }
@@ -164,7 +166,7 @@ bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
   const bool is_real = cell.count(Change::real_sum) > 0;
   const long double sum = cell.sum + cell.real_sum;
   if (cell.count(Change::bit) + cell.count(Change::items) + cell.count(Change::range) +
-              cell.count(Change::other) >
+              cell.count(Change::path) + cell.count(Change::other) >
           0 ||
       !(std::abs(sum) < kSumMax) || (!is_exact && cell.changes.size() < kMany))
     return false;
@@ -193,10 +195,21 @@ void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Finding
   };
   add_unseen(cell.changes);
   if (!cell.revivals.empty()) add_unseen(cell.lapsed);
+  if (const auto dots = std::views::keys(commands); type_ == Type::document)
+    return run_edits({dots.begin(), dots.end()}, out, found);
   for (const auto& [dot, command] : commands) (void)run_change(command, name, out, found);
   const auto is_replayed = [&](const Changed& each) { return commands.contains(each.dot); };
   if (cell.deadlines.size() > 1 && std::ranges::any_of(cell.deadlines, is_replayed))
     (void)run_change(cell.longest_deadline(), name, out, found);
+}
+
+void KeyHistory::run_edits(std::set<Dot> dots, Block& out, Findings& found) {
+  const Cell& cell = cells_[{}];
+  const auto stands = [&](const Dot& dot) {
+    const Order order{dot.writer, dot.position};
+    return cell.changes.contains(order) || (!cell.revivals.empty() && cell.lapsed.contains(order));
+  };
+  if (!paths_.run(std::move(dots), stands, out, found.conflicts)) found.repairs.emplace_back();
 }
 
 // Returns false if the change had no effect.
@@ -222,7 +235,7 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
     return true;
   }
   // If both sites have created the same filter, nothing is lost, so no conflict is reported.
-  if (edit.type != Type::opaque)
+  if (edit.type != Type::filter)
     found.conflicts.push_back({.kind = Conflict::Kind::increment,
                                .database = database_,
                                .key = key_,

@@ -6,6 +6,7 @@
 #include "data/values/list.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream.h"
+#include "protocols/active/document_edit.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -50,7 +51,8 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
   switch (type_of(entry)) {
     case Type::string:
       return resp::encode_command({"SET", key, entry.text(room), "KEEPTTL"});
-    case Type::opaque:
+    case Type::filter:
+    case Type::document:
       return resp::encode_command(
           {"RESTORE", key, deadline, keys::dump_value(entry), "REPLACE", "ABSTTL"});
     case Type::sorted_set: {
@@ -71,6 +73,19 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
       break;
   }
   return "";
+}
+
+// Returns false if the write must not be logged as it is. Until a repair arrives, a document may
+// differ from the one that the author of an edit had.
+bool run_unchanged(const Write& write, Bytes site, Block& out) {
+  Data& data = out.data();
+  const std::optional<DocumentEdit> edit = DocumentEdit::of(write);
+  if (!edit) return is_obeyed(write) && data.run(write.database, write.words);
+  const auto command = edit->command_for(data.find(write.database, write.words[1]));
+  if (command && *command != write.words) return out.run(write.database, *command), false;
+  if (command && data.run(write.database, write.words)) return true;
+  data.on_conflict(edit->loss(write.database, site));
+  return false;
 }
 
 }  // namespace
@@ -123,9 +138,10 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
       handling = is_indexed ? take(*write, run) : Handling::as_it_is;
     if (out == nullptr) continue;
     if (handling != Handling::done && revive(*write, nullptr, run)) handling = Handling::done;
-    const bool has_run = handling != Handling::done && is_obeyed(*write) &&
-                         out->data().run(write->database, write->words);
-    if (!has_run && handling == Handling::as_it_is_or_merged) merge(*write, run);
+    const bool has_run =
+        handling != Handling::done && run_unchanged(*write, section.site, *run.out);
+    if (!has_run && handling == Handling::as_it_is_or_merged && !DocumentEdit::of(*write))
+      merge(*write, run);
     if (!has_run && std::exchange(run.taken.is_verbatim, false))
       out->add(section.database, Bytes(begin, write->raw.data()), write->database);
     if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);

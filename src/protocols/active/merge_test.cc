@@ -466,6 +466,7 @@ TEST(Merge, three_sites_agree_in_every_short_history) {
       {"HSET k f 0", "HSET k f #; HINCRBY k f #; HDEL k f"},
       {"RPUSH k x", "RPUSH k #; LPOP k; LINSERT k AFTER x #"},
       {"XADD k 1-1 f x", "XADD k 2-* f #; XTRIM k MAXLEN 1; DEL k"},
+      {"JSON.SET k $ [0,0]", "JSON.SET k $[0] #; JSON.NUMINCRBY k $[1] #; JSON.SET k $ [9,9]"},
       {"", "SADD k #; RPUSH k #; DEL k"}};
   const std::size_t length = std::getenv("BANYAN_SOAK") ? 5 : 3;
   for (const auto& [before, commands] : kAlphabets) {

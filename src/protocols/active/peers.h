@@ -18,8 +18,9 @@ namespace banyan::active {
 // The versions of the protocol between sites that this program supports. Two sites use the newest
 // one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
 // adds covers and clocks. Version 4 adds revivals, and links sites that each have data at rest that
-// the other lacks.
-inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 4;
+// the other lacks. Version 5 adds documents.
+inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 5;
+inline constexpr unsigned kProtocolOfDocuments = 5;
 
 using BySite = std::map<std::string, Progress>;
 void pack(const BySite& all, Packer& out);

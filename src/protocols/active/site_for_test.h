@@ -6,7 +6,9 @@
 #include "commands/collections/hash_access.h"
 #include "commands/keys.h"
 #include "commands/keys/families.h"
+#include "data/documents/text.h"
 #include "data/persist/value_commands.h"
+#include "data/values/document_body.h"
 #include "protocols/active/copies/copy.h"
 #include "protocols/active/peers.h"
 #include "protocols/active/site_rules.h"
@@ -132,6 +134,8 @@ class TestSite final : public Data {
       std::vector<std::string> parts;
       Writes writes(commands, 0, 0);
       while (const Write* const write = writes.next()) describe(*write, parts);
+      if (type_of(entry) == Type::document)
+        parts[0] = json_of(values::DocumentBody::of(entry.body()));
       if (type_of(entry) != Type::list) std::ranges::sort(parts);
       std::string& text = all[std::string(entry.key())];
       for (const std::string& part : parts) text += (text.empty() ? "" : " ") + part;

@@ -127,6 +127,40 @@ Result<> write_whole(Call& call, const Rules&) {
   return {};
 }
 
+// ---- Documents.
+
+// NX stays in the log of a new document, so that a replay spares one that this site had lost.
+Result<> set_document(Call& call, const Rules&) {
+  const bool has_nx = std::ranges::any_of(
+      call.words.subspan(4), [](Bytes each) { return equals_ignoring_case(each, "NX"); });
+  if (!has_nx || call.db.peek(call.key()) != nullptr) return run_handler(call);
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  Words words = logged(call);
+  words.emplace_back("NX");
+  call.effects().take_back();
+  log(call, words);
+  return {};
+}
+
+// Rules::run() marks only the last key of a command as new.
+Result<> set_documents(Call& call, const Rules&) {
+  std::set<Bytes> created;
+  for (const store::Key& key : call.keys)
+    if (call.db.peek(key) == nullptr) created.insert(key.text);
+  TRY_DO(run_handler(call));
+  const std::string all(call.effects().encoded());
+  call.effects().take_back();
+  Writes writes(Bytes(all).substr(call.effects().encoded().size()), 0, 0);
+  while (const Write* const write = writes.next()) {
+    Command words = write->words;
+    const std::string marked = marked_name(words[0], Beginning::key);
+    if (created.erase(words[1]) > 0) words[0] = marked;
+    call.effects().instead(words);
+  }
+  return {};
+}
+
 // ---- Streams.
 
 const values::StreamValue* find_stream_value(Call& call) {
@@ -265,7 +299,7 @@ Result<> Rules::remove_keys(Call& call, const Rules& rules) {
   return {};
 }
 
-Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
+std::optional<Rules::Form> Rules::form_of(Bytes command) {
   const std::pair<Form, Bytes> forms[] = {
       {set, " set "},
       {remove_keys, " del unlink "},
@@ -276,7 +310,23 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
       {move_member, " smove "},
       {set_deadline, " expire expireat pexpire pexpireat "},
       {[](Call& call, const Rules&) { return move_elements(call); }, " blmovem lmovem "},
-      {write_whole, " himport|set "},
+      {write_whole,
+       " bitop cms.merge copy georadius georadiusbymember geosearchstore himport|set move pfdebug"
+       " pfmerge rename renamenx restore restore-asking sdiffstore sinterstore sort sunionstore"
+       " trimslots zdiffstore zinterstore zrangestore zunionstore "},
+      {set_document, " json.set "},
+      {set_documents, " json.mset "},
+      // These log single edits (document_edit.h).
+      {nullptr,
+       " json.arrappend json.arrinsert json.arrpop json.arrtrim json.clear json.del json.forget"
+       " json.merge json.numincrby json.nummultby json.numpowby json.strappend json.toggle "},
+      {nullptr,
+       " bf.add bf.insert bf.loadchunk bf.reserve cf.add cf.addnx cf.compact cf.del cf.insert "
+       "cf.insertnx cf.loadchunk cf.reserve cms.incrby cms.initbydim cms.initbyprob topk.add "
+       "topk.incrby topk.reserve "},
+      {nullptr,
+       " cluster|flushslot function|delete function|flush function|load function|restore"
+       " xgroup|createconsumer xgroup|destroy "},
       {refuse, " swapdb "},
       {add_entry, " xadd "},
       {trim_stream, " xtrim "},
@@ -295,19 +345,19 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
        "rpush"
        " setex setnx setrange xack xautoclaim xclaim xdel xreadgroup xsetid zincrby delex "
        "increx msetex xackdel xcfgset xdelex xidmprecord xnack "}};
-  const std::string name = " " + std::string(spec.name) + " ";
+  const std::string name = " " + std::string(command) + " ";
   for (const auto& [form, names] : forms)
     if (names.contains(name)) return form;
-  // Commands for filters, functions and consumer groups are logged unchanged.
-  const bool is_plain = name.contains('|') || (name.contains('.') && spec.name != "cms.merge");
-  return has(spec.flags, commands::Flag::write) && !is_plain ? write_whole : nullptr;
+  return std::nullopt;
 }
 
 Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_lock)
     : on_lock_(std::move(on_lock)) {
   for (std::uint32_t id = 0; id < registry.id_count(); ++id) {
-    forms_.push_back(form_of(registry.by_id(id)));
-    may_create_.push_back(forms_.back() != write_whole && may_create(registry.by_id(id)));
+    const commands::CommandSpec& spec = registry.by_id(id);
+    forms_.push_back(form_of(spec.name).value_or(
+        has(spec.flags, commands::Flag::write) ? write_whole : nullptr));
+    may_create_.push_back(forms_.back() != write_whole && may_create(spec));
   }
 }
 

@@ -23,6 +23,9 @@ class Rules final : public commands::SiteRules {
   // `on_lock` is called, on any worker, for a SET NX with an expiry time, which may be a lock.
   Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
 
+  // A write command that has no rule is logged as the whole values of its keys.
+  static bool has_rule(Bytes command) { return form_of(command).has_value(); }
+
   void set_site_number(unsigned number);
   // Call this if another site may have the same number. Until the number is set again, the sequence
   // numbers of new entries are large, and also depend on the name of this site.
@@ -49,7 +52,7 @@ class Rules final : public commands::SiteRules {
 
  private:
   using Form = Result<> (*)(commands::Call&, const Rules&);
-  static Form form_of(const commands::CommandSpec& spec);
+  static std::optional<Form> form_of(Bytes command);
   static Result<> set(commands::Call& call, const Rules& rules);
   static Result<> add_entry(commands::Call& call, const Rules& rules);
   static Result<> remove_keys(commands::Call& call, const Rules& rules);

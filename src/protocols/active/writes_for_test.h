@@ -44,7 +44,13 @@ inline constexpr Bytes kTestWrites[] = {
     "XGROUP DESTROY k g; XGROUP SETID k g i; XGROUP DELCONSUMER k g m; XAUTOCLAIM k g m 0 0 COUNT "
     "1;"
     "XREADGROUP GROUP g m NOACK STREAMS k >; XGROUP CREATE k g $",
-    "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; BF.MADD f n m r; DEL f"};
+    "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; BF.MADD f n m r; DEL f",
+    R"(JSON.SET k $ {"a":1,"l":[1,[2],3],"o":{"a":0.1},"s":""} NX; JSON.SET k $ {"l":[],"a":2};)"
+    R"(JSON.SET k $ {"a":1,"o":{}} NX; JSON.STRAPPEND k $.s "x"; JSON.MERGE k $ {"a":null,"o":{"b":1}};)"
+    "JSON.SET k a n; JSON.SET k a m; JSON.MSET k b n o $ [1]; JSON.SET k o {}; JSON.SET k o.a n;"
+    "JSON.SET k l[1] n; JSON.DEL k a; JSON.DEL k o; JSON.DEL k l; JSON.NUMINCRBY k $..* n;"
+    "JSON.NUMINCRBY k a r; JSON.ARRAPPEND k l n; JSON.ARRINSERT k l m n; JSON.ARRPOP k l m;"
+    "JSON.ARRTRIM k l m 2"};
 // One more mixes the types on one key.
 inline constexpr unsigned kTestFamilies = std::size(kTestWrites) + 1;
 

@@ -120,7 +120,7 @@ bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, b
     if (edit.action == Edit::Action::deadline) return set_deadline(step, *edit.deadline), true;
     if (edit.type == Type::list) return change_list(step, write), true;
     if (edit.type == Type::stream) return change_stream(step, edit), true;
-    if (edit.type >= Type::opaque) return change_string(step, write, edit);
+    if (edit.type >= Type::filter) return change_string(step, write, edit);
     return join_put(step, write, edit) || change_cells(step, edit);
   }
   has_groups_ = has_groups_ || edit.action == Edit::Action::group;

@@ -4,6 +4,7 @@
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
 #include "protocols/active/copies/renewed_key.h"
+#include "protocols/active/document_edit.h"
 #include "protocols/active/expiry.h"
 #include "protocols/active/stream_history.h"
 #include "resp/by_server.h"
@@ -199,7 +200,8 @@ class KeyReplay {
     if (edit.action == Action::none) return true;
     if (edit.action == Action::list) return change_list(parsed);
     if (edit.type == Type::stream) return change_stream(parsed);
-    if (!key_.is_contested() || edit.type == Type::opaque) return write(parsed.write.words);
+    if (edit.type == Type::document && !edit.deadline) return change_document(parsed, step);
+    if (!key_.is_contested() || edit.type == Type::filter) return write(parsed.write.words);
     if (edit.deadline) return set_deadline(parsed, step);
     if (edit.change == Change::field_deadline) return set_field_deadlines(parsed);
     if (edit.action != Action::put && edit.action != Action::remove)
@@ -262,6 +264,26 @@ class KeyReplay {
     words.end()[-fields - 1] = count;
     words.erase(outlived, words.end());
     return left == 0 || write(words);
+  }
+
+  // ---- Documents.
+
+  // Traces do not say which parts of a document they have changed.
+  bool change_document(const Parsed& parsed, const Step& step) {
+    const bool may_overwrite = key_.is_contested() && step.is_ours;
+    if (const std::optional<DocumentEdit> edit = DocumentEdit::of(parsed.write)) {
+      const std::optional<Command> command = edit->command_for(entry());
+      if (may_overwrite && edit->discards() && edit->target_in(entry())) loses_theirs_ = true;
+      return command ? write(*command) : edit->kind == DocumentEdit::Kind::remove;
+    }
+    const Edit::Cell& value = parsed.edit.cells[0];
+    if (entry() == nullptr) return write(parsed.write.words);
+    if (may_overwrite &&
+        (parsed.write.words.back() == "NX" || key_.their_times({}).put > step.dot.time))
+      return report_value(step, value), true;
+    loses_theirs_ = loses_theirs_ || key_.is_contested();
+    loses_ours_ = loses_ours_ || !step.is_ours;
+    return write(put_command(Type::document, name_, value));
   }
 
   // ---- Lists.

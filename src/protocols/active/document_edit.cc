@@ -1,0 +1,84 @@
+#include "protocols/active/document_edit.h"
+
+#include "base/number.h"
+#include "data/values/document_body.h"
+
+namespace banyan::active {
+
+static documents::Value value_in(const store::Entry* entry, Bytes location) {
+  if (entry == nullptr || type_of(*entry) != Type::document) return {};
+  return value_at(values::DocumentBody::of(entry->body()), location);
+}
+
+std::optional<DocumentEdit> DocumentEdit::of(const Write& write) {
+  static constexpr std::pair<Bytes, Kind> kKinds[] = {
+      {"json.set", Kind::add},          {"json.del", Kind::remove},
+      {"json.numincrby", Kind::sum},    {"json.strappend", Kind::text},
+      {"json.arrappend", Kind::append}, {"json.arrinsert", Kind::insert},
+      {"json.arrpop", Kind::pop},       {"json.arrtrim", Kind::trim}};
+  const Command& words = write.words;
+  if (words.size() < 3 || short_name(words[0].substr(0, 4)) != short_name("json"))
+    return std::nullopt;
+  const auto named = std::ranges::find_if(
+      kKinds, [&](const auto& each) { return equals_ignoring_case(words[0], each.first); });
+  const Result<json_path::Path> path = json_path::parse_path(words[2]);
+  if (named == std::end(kKinds) || !path || !path->is_static()) return std::nullopt;
+  DocumentEdit edit{named->second, words};
+  if (edit.assigns() && path->is_root()) return std::nullopt;
+  if (edit.kind == Kind::add && words.back() == "XX") edit.kind = Kind::replace;
+  if (edit.kind >= Kind::insert && words.size() > 3)
+    edit.index = parse_unsigned(words[3]).value_or(SIZE_MAX);
+  for (const json_path::Segment& segment : path->segments) {
+    if (segment.kind == json_path::Segment::Kind::name)
+      documents::append_name(edit.location, segment.name);
+    else
+      edit.location += documents::Scalar::integer(segment.index).value().bytes();
+  }
+  return edit;
+}
+
+documents::Value DocumentEdit::target_in(const store::Entry* entry) const {
+  return value_in(entry, location);
+}
+
+std::optional<Command> DocumentEdit::command_for(const store::Entry* entry) const {
+  Bytes needed = location;
+  if (kind == Kind::add) (void)documents::take_last_step(needed);
+  const documents::Value value = value_in(entry, needed);
+  if (!value || (kind == Kind::add && !value.is(documents::Kind::object)) ||
+      (kind == Kind::sum && !value.is(documents::Kind::number)) ||
+      (kind == Kind::text && !value.is(documents::Kind::string)) ||
+      (kind >= Kind::append && !value.is(documents::Kind::array)) ||
+      (kind == Kind::pop && index >= value.count()))
+    return std::nullopt;
+  // JSON.DEL would delete the key together with its last member.
+  if (kind == Kind::remove && documents::step_count(location) == 1 &&
+      value_in(entry, {}).count() == 1)
+    return Command{"JSON.SET", words[1], "$", "{}"};
+  return words;
+}
+
+Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
+  std::string lost = kind < Kind::remove ? "" : upper(words[0]);
+  for (std::size_t i = 3; i < words.size() - (kind == Kind::replace ? 1 : 0); ++i)
+    lost.append(lost.empty() ? "" : " ").append(words[i].substr(0, Conflict::kLostBytesMax));
+  return Conflict{.kind = kind == Kind::sum   ? Conflict::Kind::increment
+                          : kind == Kind::pop ? Conflict::Kind::pop
+                                              : Conflict::Kind::value,
+                  .database = database,
+                  .key = std::string(words[1]),
+                  .cell = std::string(words[2]),
+                  .lost = lost.substr(0, Conflict::kLostBytesMax),
+                  .site = std::string(site)};
+}
+
+bool has_documents(const Section& section) {
+  Writes writes(section);
+  while (const Write* const write = writes.next())
+    if (const std::size_t word = write->keys().first;
+        word != 0 && read_edit(*write, word).type == Type::document)
+      return true;
+  return false;
+}
+
+}  // namespace banyan::active
