@@ -122,7 +122,7 @@ class Writer(Client):
 
     def perform(self, duty: Account) -> None:
         writes = [duty.begin(self.name)]
-        commands = [duty.data.write(duty.key, writes[0].mark)]
+        commands = duty.data.commands(duty.key, writes[0].mark)
         if duty.data.is_renewed:
             commands.append(("PEXPIRE", duty.key,
                              LONG_LIFETIME_MS if self.workload.is_ending else LIFETIME_MS))

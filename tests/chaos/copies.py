@@ -15,7 +15,8 @@ OWN_KEYS = (b"banyan:", b"banyan-relay:")  # in which the dashboard and the rela
 TAIL = 200  # of a large list, so many elements are compared
 READS: dict[str, Command] = {
     "string": ("GET",), "list": ("LRANGE", 0, -1), "set": ("SMEMBERS",), "hash": ("HGETALL",),
-    "zset": ("ZRANGE", 0, -1, "WITHSCORES"), "stream": ("XRANGE", "-", "+")}
+    "zset": ("ZRANGE", 0, -1, "WITHSCORES"), "stream": ("XRANGE", "-", "+"),
+    "ReJSON-RL": ("JSON.GET",)}
 
 
 def read_of(key: bytes, kind: str) -> Command:
@@ -127,6 +128,13 @@ def passed_on(deployment: Deployment, relay: Member) -> dict[bytes, Any]:
     return values
 
 
+def as_relayed(relayed: Any, kind: str, value: Any, expires: bool) -> tuple[str, Any, bool]:
+    """Lists and documents are compared, and of other types only that their keys exist."""
+    if kind == "list":
+        value = [each.encode() for each in relayed]
+    return kind, relayed.encode() if kind == "ReJSON-RL" else value, expires
+
+
 def require_relayed(deployment: Deployment, original: Content) -> None:
     if deployment.relay_target:
         target = content(deployment.relay_target, False)
@@ -137,8 +145,6 @@ def require_relayed(deployment: Deployment, original: Content) -> None:
         lines = {key: value for relay in relays
                  for key, value in passed_on(deployment, relay).items()
                  if not key.startswith(OWN_KEYS)}
-        # The values of lists are compared, and of other types only that their keys exist.
-        copy = {key: ("list", [each.encode() for each in value], original[key][2])
-                if original.get(key, ("",))[0] == "list" else original.get(key, ("", None, False))
+        copy = {key: as_relayed(value, *original.get(key, ("", None, False)))
                 for key, value in lines.items()}
         require_equal(original, copy, "the relay's file")

@@ -1,4 +1,5 @@
 """The table of data. Each write leaves a mark in its key, so a loss or a repetition shows."""
+import json
 import random
 from collections import Counter
 from collections.abc import Callable
@@ -18,6 +19,11 @@ LARGE_VALUE = random.Random(0).randbytes(8000).hex()  # snapshots cannot compres
 LARGE_ELEMENTS = 500
 DELETED_MEMBERS = 3000
 EARLIER = "with-previous-banyan from-previous-banyan"
+WITHOUT_JSON = f"{setups.OTHER_PRODUCTS} {EARLIER}"
+SMALL_DOCUMENT = '{"count":0,"list":[],"members":{}}'
+# A server keeps both of these containers in pieces. The driver of the library takes no spaces.
+LARGE_DOCUMENT = json.dumps({"count": 0, "list": [None] * 300, "members": dict.fromkeys(range(70))},
+                            separators=(",", ":"))
 
 
 def counted(values: list[bytes]) -> Marks:
@@ -54,6 +60,19 @@ def read_deleted(call: Call, key: str, marks: list[str]) -> Marks:
     return Counter(mark for mark in marks if mark not in there)
 
 
+def read_document(call: Call, key: str, _: list[str]) -> Marks:
+    document = json.loads(call("JSON.GET", key) or SMALL_DOCUMENT)
+    marks = filter(None, [*document["list"], *document["members"].values()])
+    return Counter(marks) + Counter(increment=document["count"])
+
+
+def add_to_document(key: str, mark: str) -> Command:
+    """Most marks become elements, because a member does not show that it was set twice."""
+    if mark.endswith(("0", "5")):
+        return ("JSON.SET", key, f"$.members.m{mark}", json.dumps(mark))
+    return ("JSON.ARRAPPEND", key, "$.list", json.dumps(mark))
+
+
 @dataclass(frozen=True)
 class Data(Row):
     write: Callable[[str, str], Command] = lambda key, mark: ("RPUSH", key, mark)
@@ -64,6 +83,11 @@ class Data(Row):
     is_merged_by_copies: bool = True  # False: copies of earlier versions keep the later value
     deletes: bool = False        # the mark of a write is that a member is gone
     is_renewed: bool = False     # each write is followed by PEXPIRE
+    document: str = ""           # each write is preceded by its creation, in case it is missing
+
+    def commands(self, key: str, mark: str) -> list[Command]:
+        creation: list[Command] = [("JSON.SET", key, "$", self.document, "NX")]
+        return creation * bool(self.document) + [self.write(key, mark)]
 
 
 TYPES = [
@@ -89,6 +113,12 @@ TYPES = [
     Data("filters", excludes=setups.OTHER_PRODUCTS, read=read_filter, is_merged_by_copies=False,
          write=lambda key, mark: ("BF.INSERT", key, "CAPACITY", 5000, "ERROR", "0.0000000001",
                                   "ITEMS", mark)),
+    Data("documents", excludes=WITHOUT_JSON, document=SMALL_DOCUMENT, read=read_document,
+         write=add_to_document),
+    Data("document-counters", excludes=WITHOUT_JSON, document=SMALL_DOCUMENT, read=read_document,
+         write=lambda key, _: ("JSON.NUMINCRBY", key, "$.count", 1), mark=lambda _: "increment"),
+    Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
+         write=add_to_document),
     Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
          stock=lambda key: [("SADD", key, "last", *range(DELETED_MEMBERS))], shows_repeats=False),
     Data("renewed-expiry", is_renewed=True, weight=2),

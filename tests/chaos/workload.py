@@ -66,7 +66,8 @@ class Workload:
         """Gives the relay's target another value of each key that the clients will create."""
         assert self.deployment.relay_target
         for account in self.all_accounts():
-            self.deployment.relay_target.call(*account.data.write(self.place_of(account)[1], "old"))
+            for command in account.data.commands(self.place_of(account)[1], "old"):
+                self.deployment.relay_target.call(*command)
 
     def load_functions(self, site: Site) -> None:
         for group in site.groups:
