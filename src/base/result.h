@@ -48,6 +48,7 @@ enum class Errc : std::uint8_t {
 enum class ErrorKind : std::uint8_t {
   unspecified,
   foreign_data,    // Errc::corrupt: a snapshot has a type or a record that Banyan lacks
+  foreign_rule,    // Errc::err: the author of a write may have given it another meaning
   wrong_checksum,  // Errc::corrupt: the checksum at the end of a snapshot does not match
   lock_is_held,    // Errc::io: another process has locked the file
 };

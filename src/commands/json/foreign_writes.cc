@@ -39,6 +39,10 @@ bool is_changed_by(Bytes verb, Value value) {
   return verb != "strappend" || value.is(Kind::string);
 }
 
+std::unexpected<Error> differs(std::string how) {
+  return fail(Errc::err, std::move(how), {ErrorKind::foreign_rule});
+}
+
 // ---- RedisJSON.
 
 struct PackedWidth {
@@ -71,7 +75,7 @@ std::vector<PackedWidth> possible_widths(Value container) {
 Result<> check_for_redis(const ForeignWrite& write) {
   for (const Condition& test : write.path.conditions)
     if (test.kind == Condition::Kind::matches && (!test.pattern || write.path.text.contains('\\')))
-      return fail("RedisJSON may read this regular expression differently");
+      return differs("RedisJSON may read this regular expression differently");
   if (!write.calculates() || write.path.is_root()) return {};
   std::map<Bytes, std::vector<PackedWidth>> widths;
   std::map<Bytes, double> latest;  // a number that is matched twice is changed twice
@@ -83,7 +87,7 @@ Result<> check_for_redis(const ForeignWrite& write) {
     const double before = std::exchange(number, write.result_for(number));
     for (const PackedWidth& width : widths[parent])
       if (std::isfinite(number) && (!width.keeps(before) || !width.keeps(number)))
-        return fail("RedisJSON may round the result to the precision of its array");
+        return differs("RedisJSON may round the result to the precision of its array");
   }
   return {};
 }
@@ -91,7 +95,7 @@ Result<> check_for_redis(const ForeignWrite& write) {
 // ---- valkey-json.
 
 std::unexpected<Error> valkey_differs(Bytes how) {
-  return fail(fmt::format("valkey-json {}", how));
+  return differs(fmt::format("valkey-json {}", how));
 }
 
 // Returns true if two locations are equal, or if one lies within another and that counts.

@@ -28,9 +28,4 @@ Result<std::vector<Bytes>> check_foreign_write(commands::Context& context, unsig
 // The error for a caller that refuses such a write.
 std::unexpected<Error> expiry_differs();
 
-// Recognises a text that contains one of these refusals.
-inline bool is_difference(Bytes text) {
-  return text.contains("valkey-json ") || text.contains("RedisJSON ");
-}
-
 }  // namespace banyan::json_commands

@@ -335,7 +335,7 @@ Result<> Upstream::judge(std::span<const Bytes> words, const Error& error) {
       error.reply_line(), words[0].substr(0, 64));
   owner_.on_stream_error();
   if (changes_no_data(spec, words) || may_leave_out(settings_, spec, error)) return {};
-  return fail(describe_failed_write(words, spec, error));
+  return fail(Errc::err, describe_failed_write(words, spec, error), {error.kind()});
 }
 
 // Returns false, for apply_command().

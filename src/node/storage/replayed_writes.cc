@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "commands/json/foreign_writes.h"
 #include "commands/keys/dump_codec.h"
 #include "protocols/replication/types.h"
 
@@ -32,7 +31,7 @@ bool is_not_understood(const Error& error) {
   const std::string line = error.reply_line();
   return error.code() == Errc::corrupt || line.contains("syntax error") ||
          line.contains("unknown") || line.contains("wrong number") || line.contains("payload") ||
-         line.contains("Bad data format") || json_commands::is_difference(line);
+         line.contains("Bad data format") || error.kind() == ErrorKind::foreign_rule;
 }
 
 std::string describe_failed_write(std::span<const Bytes> words, const commands::CommandSpec* spec,
