@@ -62,7 +62,7 @@ def read_deleted(call: Call, key: str, marks: list[str]) -> Marks:
 
 def read_document(call: Call, key: str, _: list[str]) -> Marks:
     document = json.loads(call("JSON.GET", key) or SMALL_DOCUMENT)
-    marks = filter(None, [*document["list"], *document["members"].values()])
+    marks = [each for each in (*document["list"], *document["members"].values()) if each]
     return Counter(marks) + Counter(increment=document["count"])
 
 

@@ -69,16 +69,19 @@ const DocumentPaths::Taken* DocumentPaths::find_winner(const Taken& taken,
 }
 
 // Adds the edits that must run again after an assignment. Returns false if there are too many.
-bool DocumentPaths::add_later(const Taken& assignment, const Stands& stands,
-                              std::set<Dot>& lacking) {
+bool DocumentPaths::add_later(const Taken& assignment, const Stands& stands, std::set<Dot>& lacking,
+                              Search& search) {
+  if (search.is_complete || assignment.by.dot < search.crowded_from) return search.is_complete;
   const std::set<Dot>& edits = assignment.place->edits;
   std::vector<Dot> later;
   for (auto each = edits.upper_bound(assignment.by.dot); each != edits.end(); ++each) {
-    if (lacking.contains(*each) || !stands(*each)) continue;
-    if (later.size() == kRivalsMax) return false;
-    later.push_back(*each);
+    if (!lacking.contains(*each)) later.push_back(*each);
+    if (later.size() <= kRivalsMax) continue;
+    search.crowded_from = later.front();
+    return false;
   }
-  lacking.insert(later.begin(), later.end());
+  std::ranges::copy_if(later, std::inserter(lacking, lacking.end()), stands);
+  search.is_complete = true;
   return true;
 }
 
@@ -102,7 +105,7 @@ void DocumentPaths::report_earlier(const Taken& assignment, const Stands& stands
 bool DocumentPaths::run(std::set<Dot> lacking, const Stands& stands, Block& out,
                         std::vector<Conflict>& lost) {
   bool is_exact = true;
-  std::set<const Place*> completed;  // their later edits are all in `lacking`
+  std::map<const Place*, Search> searches;
   for (const Dot& dot : lacking) {
     const auto found = taken_.find(dot);
     if (found == taken_.end()) continue;
@@ -116,8 +119,8 @@ bool DocumentPaths::run(std::set<Dot> lacking, const Stands& stands, Block& out,
     }
     const store::Entry* const entry = out.data().find(taken.database, edit.words[1]);
     std::optional<Command> command = edit.command_for(entry);
-    if (command && edit.assigns() && !completed.contains(taken.place))
-      add_later(taken, stands, lacking) ? void(completed.insert(taken.place)) : command.reset();
+    if (command && edit.assigns() && !add_later(taken, stands, lacking, searches[taken.place]))
+      command.reset();
     if (command && edit.kind == DocumentEdit::Kind::sum && !edit.target_in(entry).is_int64() &&
         taken.place->uses[std::to_underlying(Use::sum)].dots().size() > 1)
       is_exact = false;

@@ -1,6 +1,6 @@
 // DocumentPaths: the paths at which the edits of one document (document_edit.h) meet.
 //
-// The rule     A document is one cell, and its edits are changes (key_history.h). Edits of different
+// The rule     A document is one cell whose edits are changes (key_history.h). Edits of different
 //              places give the same text in any order, and so do integer sums and the replacements
 //              of one value. Any other meeting needs a repair, which sends the whole document. That
 //              includes new and removed members of one object, because members have an order.
@@ -51,9 +51,15 @@ class DocumentPaths {
     const Place* place = nullptr;
     bool commutes = true, is_displaced = false, is_reported = false;
   };
+  // What add_later() has found out about a place, so that a run stays linear.
+  struct Search {
+    Dot crowded_from;  // too many edits follow any assignment before this one
+    bool is_complete = false;
+  };
 
   static void use(Place& place, Use how, Taken& taken);
-  static bool add_later(const Taken& assignment, const Stands& stands, std::set<Dot>& lacking);
+  static bool add_later(const Taken& assignment, const Stands& stands, std::set<Dot>& lacking,
+                        Search& search);
   static void report(Taken& loser, const Taken* winner, std::vector<Conflict>& lost);
   const Taken* find_winner(const Taken& taken, const std::set<Dot>& lacking,
                            const Stands& stands) const;

@@ -46,7 +46,8 @@ inline constexpr Bytes kTestWrites[] = {
     "XREADGROUP GROUP g m NOACK STREAMS k >; XGROUP CREATE k g $",
     "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; BF.MADD f n m r; DEL f",
     R"(JSON.SET k $ {"a":1,"l":[1,[2],3],"o":{"a":0.1},"s":""} NX; JSON.SET k $ {"l":[],"a":2};)"
-    R"(JSON.SET k $ {"a":1,"o":{}} NX; JSON.STRAPPEND k $.s "x"; JSON.MERGE k $ {"a":null,"o":{"b":1}};)"
+    R"(JSON.SET k $ {"a":1,"o":{}} NX; JSON.STRAPPEND k $.s "x";)"
+    R"(JSON.MERGE k $ {"a":null,"o":{"b":1}};)"
     "JSON.SET k a n; JSON.SET k a m; JSON.MSET k b n o $ [1]; JSON.SET k o {}; JSON.SET k o.a n;"
     "JSON.SET k l[1] n; JSON.DEL k a; JSON.DEL k o; JSON.DEL k l; JSON.NUMINCRBY k $..* n;"
     "JSON.NUMINCRBY k a r; JSON.ARRAPPEND k l n; JSON.ARRINSERT k l m n; JSON.ARRPOP k l m;"
