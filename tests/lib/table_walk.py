@@ -29,7 +29,6 @@ MAKERS: dict[str, list[tuple]] = {
     "cf": [("CF.ADD", "a")],
     "cms": [("CMS.INITBYDIM", 20, 2), ("CMS.INCRBY", "a", 1)],
     "topk": [("TOPK.RESERVE", 3), ("TOPK.ADD", "a")],
-    "json": [("JSON.SET", "$", '{"a":[1,2,3],"b":"text","c":2,"d":true}')],
 }
 
 
@@ -87,9 +86,6 @@ class Examples(Generator):
     def value(self, kind: str, name: str) -> bytes:
         if "blocking" in self.subject.flags and name in ("timeout", "milliseconds"):
             return b"0.001" if kind == "double" else b"1"
-        if self.group == "json" and kind == "string":
-            choices = {"path": (b"$.*", b"$.*", b"$", b".a"), "precision": (b"FP32",)}
-            return self.random.choice(choices.get(name, (b'"new"', b'"new"', b'{"a":[1]}')))
         if name in ("host", "ip", "port"):
             return b"%d" % CLOSED_PORT if name == "port" else b"127.0.0.1"
         if name in ("slot", "start-slot", "end-slot"):
