@@ -20,7 +20,9 @@ constexpr const char* kSiteNames[] = {"ams", "fra", "rom"};
 class SitesScenario {
  public:
   SitesScenario(std::uint64_t seed, bool trace)
-      : rng_(seed), world_(rng_.next(), {.faults = faults_.healed(), .trace = trace}) {
+      : families_(active::families_for(seed)),
+        rng_(seed),
+        world_(rng_.next(), {.faults = faults_.healed(), .trace = trace}) {
     for (std::size_t site = 0; site < site_count_; ++site) {
       const std::size_t size = shape_ == Shape::single   ? 1
                                : shape_ == Shape::groups ? (site == 0 ? 2 : 1)
@@ -177,8 +179,8 @@ class SitesScenario {
       if (has_flushes_ && rng_.chance(0.004)) {
         say(*member, {"FLUSHDB"});
       } else if (rng_.chance(0.7)) {
-        const auto family = static_cast<unsigned>(rng_.below(active::kTestFamilies));
-        say(*member, active::draw_write(rng_, family, checker.tag()));
+        const auto family = static_cast<unsigned>(rng_.below(families_));
+        say(*member, active::draw_write(rng_, family, checker.tag(), families_));
       } else {
         ActiveChecker::Write known = checker.draw(rng_, *server_of(*member));
         // The site may have seen increments that it later loses.
@@ -286,6 +288,7 @@ class SitesScenario {
     return fail(out + world_.logs());
   }
 
+  unsigned families_;
   Rng rng_;
   const Shape shape_ = static_cast<Shape>(rng_.below(3));
   const std::size_t site_count_ = rng_.chance(shape_ == Shape::clusters ? 0.8 : 0.5) ? 2 : 3;

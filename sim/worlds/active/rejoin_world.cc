@@ -19,6 +19,7 @@ class RejoinScenario {
  public:
   RejoinScenario(std::uint64_t seed, bool trace, bool forgets)
       : forgets_(forgets),
+        families_(active::families_for(seed)),
         rng_(seed),
         world_(rng_.next(), {.faults = draw_calm(), .trace = trace}) {
     // The last member is a replica in the first site.
@@ -135,7 +136,7 @@ class RejoinScenario {
     RejoinLedger& ledger = ledgers_[rng_.below(ledgers_.size())];
     say(member, ledger.draw(rng_));
     say(member,
-        active::draw_write(rng_, static_cast<unsigned>(rng_.below(active::kTestFamilies)), "{c}"));
+        active::draw_write(rng_, static_cast<unsigned>(rng_.below(families_)), "{c}", families_));
     if (rng_.chance(0.3))
       for (server::Server* const server : primaries()) ledger.observe(*server);
   }
@@ -282,6 +283,7 @@ class RejoinScenario {
   }
 
   const bool forgets_;
+  unsigned families_;
   Rng rng_;
   const std::size_t site_count_ = 2 + rng_.below(3);
   const bool overflows_ = rng_.chance(0.35);

@@ -55,8 +55,15 @@ inline constexpr Bytes kTestWrites[] = {
 // One more mixes the types on one key.
 inline constexpr unsigned kTestFamilies = std::size(kTestWrites) + 1;
 
+// Only some seeds of a world use the last family, which has the documents. The others, including
+// those in sim/seeds, thus go on playing the histories for which they were kept.
+constexpr unsigned families_for(std::uint64_t seed) {
+  return kTestFamilies - (seed % 6 == 3 ? 0 : 1);
+}
+
 // All keys begin with `tag`.
-inline TestWords draw_write(Rng& rng, unsigned family, const std::string& tag) {
+inline TestWords draw_write(Rng& rng, unsigned family, const std::string& tag,
+                            unsigned families = kTestFamilies) {
   const auto number = [&](std::uint64_t below) { return std::to_string(rng.below(below)); };
   const std::string key = tag + std::to_string(family);
   const std::map<std::string, std::string> values{{"k", key},
@@ -68,7 +75,7 @@ inline TestWords draw_write(Rng& rng, unsigned family, const std::string& tag) {
                                                   {"t", number(3000)},
                                                   {"l", "100000" + number(10)},
                                                   {"i", "1-" + number(40)}};
-  if (family == kTestFamilies - 1) family = static_cast<unsigned>(rng.below(family));
+  if (family == families - 1) family = static_cast<unsigned>(rng.below(family));
   const auto all = commands_in(rng.chance(0.12) ? kTestWritesOfAnyType : kTestWrites[family]);
   TestWords words = all[rng.below(all.size())];
   for (std::string& word : words)
