@@ -11,7 +11,7 @@ KINDS = {f"{check}/{word}" for check, words in {
               "two-primaries crash",
     "recovery": "start no-failover needless-failover unserved not-whole operation error "
                 "redirection script",
-    "honesty": "health doctor dashboard verdict alert false-alarm stale-read",
+    "honesty": "health doctor dashboard verdict incident alert false-alarm stale-read",
     "bounds": "memory descriptors retries log refused-below-limit cache-emptied silent-error",
 }.items() for word in words.split()}
 # These kinds of findings leave the deployment in a state from which the next round can begin.
