@@ -100,6 +100,17 @@ def test_scripts_and_transactions_replicate_all_their_changes(nodes: Nodes):
     assert replica.call("JSON.MGET", "kept", "gone", ".") == [b"[2,3,4]", None]
 
 
+def test_redis_misses_no_write_beside_a_value_that_is_deleted_at_once(nodes: Nodes):
+    node, replica = nodes.banyan(threads=2, repl_diskless_sync_delay=0), nodes.redis()
+    replica.follow(node)
+    for number, creation in enumerate([("JSON.SET", "k", "$", 1), ("BF.ADD", "k", 1)]):
+        with node.client() as client:
+            client.pipeline([("MULTI",), creation, ("DEL", "k"), ("SET", "x", number), ("EXEC",)])
+        with replica.client() as client:
+            wait_until(lambda: client.pipeline([("GET", "x")]) == [b"%d" % number], "x arrives", 30)
+    assert "unknown command" not in replica.log()
+
+
 def test_events_and_rights_have_the_names_of_redis(nodes: Nodes):
     node = nodes.banyan(notify_keyspace_events="Kd")
     with node.client() as listener:

@@ -156,6 +156,16 @@ class Keyspace {
   bool has(Rarity rarity) const {
     return std::ranges::any_of(databases_, [&](const auto& tables) { return tables->has(rarity); });
   }
+  // Also returns true for a value that has come and gone since the last forget().
+  bool has_had(Rarity rarity) const {
+    return (std::atomic_ref(context_.stored_rarities) >> std::to_underlying(rarity) & 1U) != 0 ||
+           has(rarity);
+  }
+  // Call this alone on the node.
+  void forget(Rarity rarity) {
+    if (!has(rarity))
+      std::atomic_ref(context_.stored_rarities) &= ~(1U << std::to_underlying(rarity));
+  }
 
   // The old content, which the caller frees (in the background, if it is large).
   std::shared_ptr<TableSet> detach(unsigned database);

@@ -28,6 +28,8 @@ struct TableContext {
   bool walking = false;           // some walk is active: writers must preserve
   std::uint8_t version = 0;       // what a bucket born now starts with
   Table* empty_tables = nullptr;  // of databases that have had no key yet; nothing goes into them
+  // A bit for each Rarity (table_set.h) that any thread has stored. Use it through std::atomic_ref.
+  mutable std::uint32_t stored_rarities = 0;
 };
 
 }  // namespace banyan::store

@@ -117,6 +117,9 @@ class TableSet {
     if (Totals* totals = totals_of(table)) add(totals->bytes, more);
   }
   void count_rarity(Rarity rarity, std::int64_t more) const {
+    const std::atomic_ref stored(context_->stored_rarities);
+    if (const std::uint32_t bit = 1U << std::to_underlying(rarity); more > 0 && (stored & bit) == 0)
+      stored |= bit;
     content()->rarities[std::to_underlying(rarity)].fetch_add(static_cast<std::uint64_t>(more),
                                                               std::memory_order_relaxed);
   }

@@ -67,11 +67,11 @@ std::vector<replication::Extension> Replicas::extensions() const {
   std::vector<replication::Extension> used;
   for (const values::Type type : values::kOpaqueTypes)
     if (const replication::Extension its = describe(type).capability;
-        keyspace.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
+        keyspace.has_had(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
       used.push_back(its);
   if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
-      (keyspace.has(store::Rarity::stream_with_producers) ||
-       keyspace.has(store::Rarity::stream_with_released)))
+      (keyspace.has_had(store::Rarity::stream_with_producers) ||
+       keyspace.has_had(store::Rarity::stream_with_released)))
     used.push_back(replication::kStreamsOfRedis8);
   return used;
 }
@@ -111,6 +111,20 @@ void Replicas::note_extensions() {
   for (const replication::Extension extension : before) used_until_[extension] = end;
 }
 
+// A value that has been deleted is still in the log, where a replica would skip it together with
+// the rest of its transaction. It therefore counts until all such replicas have been disconnected.
+void Replicas::forget_deleted_values() {
+  store::Keyspace& keyspace = node_.keyspace();
+  for (std::size_t number = 0; number < store::kRarities; ++number) {
+    const auto rarity = static_cast<store::Rarity>(number);
+    if (!keyspace.has_had(rarity) || keyspace.has(rarity)) continue;
+    note_extensions();
+    for_each([&](Feed& feed) { check_extensions(feed, extensions()); });
+    // No command is then running, so the log has all that have stored such a value.
+    node_.main_worker().alone([&] { keyspace.forget(rarity); });
+  }
+}
+
 replication::LogWindow Replicas::window_for(const Feed& feed, replication::LogWindow window) {
   note_extensions();
   window.first = std::min(window.first, log::byte_after(lagging_.disk().first()).number());
@@ -133,6 +147,7 @@ void Replicas::on_turn() {
 void Replicas::tick() {
   for_each([&](Feed& feed) { feed.tick(node_.settings().replication.timeout); });
   lagging_.tick();
+  forget_deleted_values();
   note_extensions();
   refresh_policy();
   if (!refused_.empty()) review_refused();

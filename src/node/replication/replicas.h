@@ -34,7 +34,7 @@ class Replicas {
   // Closes the links of replicas that wait for a snapshot or receive one. They will ask again.
   void close_syncing(Bytes reason);
 
-  // The extensions that our data use now.
+  // The extensions that our data use now, or have used since the last tick.
   std::vector<replication::Extension> extensions() const;
   // Ends the feed if the replica cannot hold one of them.
   void check_extensions(Feed& feed, std::span<const replication::Extension> used);
@@ -70,6 +70,7 @@ class Replicas {
 
  private:
   void note_extensions();
+  void forget_deleted_values();
   bool can_hold(const Feed& feed, replication::Extension extension) const;
   void review_refused();
 
