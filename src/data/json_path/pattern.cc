@@ -20,6 +20,16 @@ Result<Pattern> Pattern::compile(Bytes spelling) {
       std::make_shared<RE2>(std::string(documents::unspell(spelling, room)), options);
   if (!pattern.compiled_->ok())
     return fail("invalid regular expression: " + pattern.compiled_->error());
+  // A class such as \p{L} has many instructions in UTF-8, of which few are active at a time. The
+  // same expression for single bytes is therefore the better measure.
+  constexpr int kSmallSize = 64;
+  int size = pattern.compiled_->ProgramSize();
+  if (size > kSmallSize) {
+    options.set_encoding(RE2::Options::EncodingLatin1);
+    const RE2 for_bytes(pattern.compiled_->pattern(), options);
+    if (for_bytes.ok()) size = std::max(for_bytes.ProgramSize(), size / kSmallSize);
+  }
+  pattern.states_ = static_cast<std::size_t>(size);
   return pattern;
 }
 

@@ -21,11 +21,14 @@ class Pattern {
   static Result<Pattern> compile(Bytes spelling);
   bool is_found_in(Bytes spelling) const;
 
-  // The size of the compiled program, which bounds the work for each byte of text.
+  // The size of the compiled program.
   std::size_t size() const;
+  // About how many states a search may have to follow for each byte of text.
+  std::size_t states() const { return states_; }
 
  private:
   std::shared_ptr<const re2::RE2> compiled_;
+  std::size_t states_ = 0;
 };
 
 }  // namespace banyan::json_path

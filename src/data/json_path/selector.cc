@@ -13,7 +13,7 @@ using documents::Items;
 using documents::Kind;
 using documents::Value;
 
-constexpr std::size_t kBytesPerWork = 16, kMatchWork = 8;
+constexpr std::size_t kBytesPerWork = 16, kStatesPerWork = 48, kMatchWork = 8;
 
 std::partial_ordering order_of(Value a, Value b) {
   if (a.kind() != b.kind() || a.is_container()) return std::partial_ordering::unordered;
@@ -43,7 +43,8 @@ Result<Matches> Selector::run(Rest segments, bool locates) {
   visit(search, root_, segments);
   if (work_ == 0)
     return fail(
-        "the path needs too much work for this document; use fewer '..', unions or filters");
+        "the path needs too much work for this document; use fewer '..', unions or filters, or "
+        "simpler regular expressions");
   return std::move(search.matches);
 }
 
@@ -130,7 +131,7 @@ bool Selector::compares(const Condition& condition, Value left, Value right) {
     if (!left.is(Kind::string)) return false;
     const std::optional<Pattern>& pattern =
         condition.pattern ? condition.pattern : pattern_in(right);
-    return pattern && spend(left.text_size() * pattern->size() / kBytesPerWork) &&
+    return pattern && spend(left.text_size() * pattern->states() / kStatesPerWork) &&
            pattern->is_found_in(left.spelling());
   }
   if (!spend((left.text_size() + right.text_size()) / kBytesPerWork)) return false;

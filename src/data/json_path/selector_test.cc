@@ -81,6 +81,14 @@ TEST(JsonPath, an_error_has_its_position) {
   EXPECT_TRUE(found("$[?@=~'(']").starts_with("invalid regular expression"));
 }
 
+TEST(JsonPath, ordinary_expressions_can_search_a_whole_document) {
+  const std::string strings = '[' + repeated('"' + repeated("a", 180) + "\",", 2000) + "\"éx\"]";
+  for (const Bytes path : {"$[?@=~'^.{0,100}$']", R"($[?@=~'\\p{L}+x'])"})
+    EXPECT_EQ(found(path, strings), "\"éx\"");
+  EXPECT_TRUE(
+      found("$[?@=~'" + repeated("[ab]{999}c?", 9) + "']", strings).contains("too much work"));
+}
+
 TEST(JsonPath, a_path_has_limits) {
   EXPECT_TRUE(found("$[?" + repeated("(", 100'000)).ends_with("64 nested parentheses"));
   EXPECT_TRUE(found("$" + repeated("[?@", 100'000)).ends_with("8 nested filters"));
