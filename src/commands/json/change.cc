@@ -136,8 +136,12 @@ void Change::remove(Bytes location) {
   const Value step = documents::take_last_step(parent);
   if (step.is_int64()) {
     const auto position = static_cast<std::size_t>(step.int64());
+    std::vector<std::string> words{std::to_string(position)};
+    // The command ignores this word. Another site finds the element by it, if that has moved.
+    if (call_.db.context().site != nullptr)
+      words.push_back(fingerprint_of(value_at(root(), location)));
     edit([&](Document& document) { editor_.splice(document, parent, position, 1, {}); });
-    return log("JSON.ARRPOP", parent, std::array{std::to_string(position)});
+    return log("JSON.ARRPOP", parent, words);
   }
   edit([&](Document& document) { editor_.remove_member(document, parent, step); });
   root().count() == 0 ? log_value({}, root()) : log("JSON.DEL", location);

@@ -1,6 +1,7 @@
 #include "data/documents/text.h"
 
 #include "base/check.h"
+#include "base/crc.h"
 #include "resp/header_line.h"
 
 namespace banyan::documents {
@@ -126,6 +127,12 @@ std::string json_of(Value value) {
 
 void append_json_part(std::string& to, Value value, std::size_t from, std::size_t size) {
   PartWriter{to, from, size}.put_value(value);
+}
+
+std::string fingerprint_of(Value value) {
+  std::string text;
+  append_json_part(text, value, 0, 64UL * 1024);
+  return std::to_string(value.text_size()) + ':' + std::to_string(crc64(0, text));
 }
 
 void LayoutWriter::write(Value value) {

@@ -17,6 +17,10 @@ std::string json_of(Value value);
 // the offset, so a large value can be written in parts.
 void append_json_part(std::string& to, Value value, std::size_t from, std::size_t size);
 
+// Returns the length of that text and a checksum of its first 64 KiB. Active sites exchange it, so
+// its form must not change.
+std::string fingerprint_of(Value value);
+
 struct Layout {
   Bytes indent = {}, newline = {}, space = {};
   bool is_plain() const { return indent.empty() && newline.empty() && space.empty(); }

@@ -1,6 +1,7 @@
 #include "protocols/active/document_edit.h"
 
 #include "base/number.h"
+#include "data/documents/text.h"
 #include "data/values/document_body.h"
 
 namespace banyan::active {
@@ -8,6 +9,16 @@ namespace banyan::active {
 static documents::Value value_in(const store::Entry* entry, Bytes location) {
   if (entry == nullptr || type_of(*entry) != Type::document) return {};
   return value_at(values::DocumentBody::of(entry->body()), location);
+}
+
+// Returns the position of the nearest element with this fingerprint.
+static std::optional<std::size_t> find_moved_element(documents::Value array, std::size_t index,
+                                                     Bytes wanted) {
+  constexpr std::size_t kDistanceMax = 64;
+  for (std::size_t distance = 0; distance <= kDistanceMax; ++distance)
+    for (const std::size_t at : {index - distance, index + distance})
+      if (at < array.count() && fingerprint_of(item_at(array, at).value) == wanted) return at;
+  return std::nullopt;
 }
 
 std::optional<DocumentEdit> DocumentEdit::of(const Write& write) {
@@ -48,9 +59,14 @@ std::optional<Command> DocumentEdit::command_for(const store::Entry* entry) cons
   if (!value || (kind == Kind::add && !value.is(documents::Kind::object)) ||
       (kind == Kind::sum && !value.is(documents::Kind::number)) ||
       (kind == Kind::text && !value.is(documents::Kind::string)) ||
-      (kind >= Kind::append && !value.is(documents::Kind::array)) ||
-      (kind == Kind::pop && index >= value.count()))
+      (kind >= Kind::append && !value.is(documents::Kind::array)))
     return std::nullopt;
+  if (kind == Kind::pop) {
+    const std::optional<std::size_t> at = find_moved_element(value, index, words.back());
+    if (!at) return std::nullopt;
+    found_index = std::to_string(*at);
+    return Command{words[0], words[1], words[2], found_index, words.back()};
+  }
   // JSON.DEL would delete the key together with its last member.
   if (kind == Kind::remove && documents::step_count(location) == 1 &&
       value_in(entry, {}).count() == 1)
@@ -60,7 +76,8 @@ std::optional<Command> DocumentEdit::command_for(const store::Entry* entry) cons
 
 Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
   std::string lost = kind < Kind::remove ? "" : upper(words[0]);
-  for (std::size_t i = 3; i < words.size() - (kind == Kind::replace ? 1 : 0); ++i)
+  for (std::size_t i = 3; i < words.size() - (kind == Kind::replace || kind == Kind::pop ? 1 : 0);
+       ++i)
     lost.append(lost.empty() ? "" : " ").append(words[i].substr(0, Conflict::kLostBytesMax));
   return Conflict{.kind = kind == Kind::sum   ? Conflict::Kind::increment
                           : kind == Kind::pop ? Conflict::Kind::pop

@@ -29,7 +29,8 @@ struct DocumentEdit {
   Kind kind;
   Command words;
   documents::Location location{};
-  std::size_t index = 0;  // of an insertion or a pop
+  std::size_t index = 0;              // of an insertion or a pop
+  mutable std::string found_index{};  // the last result of command_for() may point to it
 };
 
 // Returns true if a site needs to know documents in order to merge the section.

@@ -1,7 +1,7 @@
 #include "protocols/active/document_paths.h"
 
 #include "base/number.h"
-#include "data/documents/text.h"
+#include "data/documents/parser.h"
 #include "protocols/active/document_edit.h"
 
 namespace banyan::active {
@@ -102,7 +102,18 @@ void DocumentPaths::report_earlier(const Taken& assignment, const Stands& stands
       report(taken_.at(dot), &assignment, lost);
 }
 
-bool DocumentPaths::run(std::set<Dot> lacking, const Stands& stands, Block& out,
+// A base that was restored or renamed is no JSON text, and is taken to have every place.
+bool DocumentPaths::has_place(const Base& base, Bytes location) {
+  if (std::exchange(parsed_dot_, base.dot) != base.dot) {
+    const HashSecret secret{base.dot.writer ^ 0x9e3779b97f4a7c15,
+                            ~static_cast<std::uint64_t>(base.dot.time) * 0xbf58476d1ce4e5b9};
+    parsed_base_ = documents::Parser(secret).parse(base.value).value_or(documents::Document());
+    bytes_ += base.value.size();
+  }
+  return !parsed_base_.root() || value_at(parsed_base_.root(), location);
+}
+
+bool DocumentPaths::run(std::set<Dot> lacking, const Base& base, const Stands& stands, Block& out,
                         std::vector<Conflict>& lost) {
   bool is_exact = true;
   std::map<const Place*, Search> searches;
@@ -119,17 +130,16 @@ bool DocumentPaths::run(std::set<Dot> lacking, const Stands& stands, Block& out,
     }
     const store::Entry* const entry = out.data().find(taken.database, edit.words[1]);
     std::optional<Command> command = edit.command_for(entry);
+    if (command && edit.discards() && dot < base.dot) {
+      is_exact = false;
+      if (has_place(base, edit.location)) command.reset();
+    }
     if (command && edit.assigns() && !add_later(taken, stands, lacking, searches[taken.place]))
       command.reset();
     if (command && edit.kind == DocumentEdit::Kind::sum && !edit.target_in(entry).is_int64() &&
         taken.place->uses[std::to_underlying(Use::sum)].dots().size() > 1)
       is_exact = false;
-    const std::size_t reported = lost.size();
     if (taken.is_displaced) report(taken, nullptr, lost);
-    // The element that goes may not be the one that the client has received.
-    if (command && edit.kind == DocumentEdit::Kind::pop && lost.size() > reported)
-      append_json_part(lost.back().lost.erase(), item_at(edit.target_in(entry), edit.index).value,
-                       0, Conflict::kLostBytesMax);
     if (!command || !out.run(taken.database, *command)) {
       // A removal has lost nothing if its member is gone anyway.
       if (edit.kind != DocumentEdit::Kind::remove || edit.target_in(entry))

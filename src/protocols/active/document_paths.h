@@ -6,8 +6,9 @@
 //              includes new and removed members of one object, because members have an order.
 //              An assignment acts in the order of the times: it undoes the earlier edits at and
 //              below its place, and the later ones apply to its value.
-// Limits       Indexes are not adjusted for concurrent edits that move elements. Such a meeting is
-//              reported as a conflict.
+//              A whole document undoes only the earlier edits that would discard a part of it.
+// Limits       Only a pop finds its element again after concurrent edits have moved it. Other
+//              edits keep their indexes, and such a meeting is reported as a conflict.
 // Threads      None. It holds views of the journal.
 #pragma once
 
@@ -15,6 +16,7 @@
 #include <map>
 #include <set>
 
+#include "data/documents/document.h"
 #include "protocols/active/data.h"
 #include "protocols/active/journal/journal.h"
 
@@ -28,8 +30,14 @@ class DocumentPaths {
 
   // Returns false for an edit that a put or a removal of the key has undone.
   using Stands = std::function<bool(const Dot&)>;
+  // The write that has set the whole document, if the history has one.
+  struct Base {
+    Dot dot;
+    Bytes value;
+  };
   // Runs the edits that the keyspace lacks. Returns false if the document needs a repair.
-  bool run(std::set<Dot> lacking, const Stands& stands, Block& out, std::vector<Conflict>& lost);
+  bool run(std::set<Dot> lacking, const Base& base, const Stands& stands, Block& out,
+           std::vector<Conflict>& lost);
   std::size_t memory_bytes() const { return bytes_ + places_.size() * (sizeof(Place) + 160); }
 
  private:
@@ -60,6 +68,7 @@ class DocumentPaths {
   static void use(Place& place, Use how, Taken& taken);
   static bool add_later(const Taken& assignment, const Stands& stands, std::set<Dot>& lacking,
                         Search& search);
+  bool has_place(const Base& base, Bytes location);
   static void report(Taken& loser, const Taken* winner, std::vector<Conflict>& lost);
   const Taken* find_winner(const Taken& taken, const std::set<Dot>& lacking,
                            const Stands& stands) const;
@@ -67,6 +76,8 @@ class DocumentPaths {
 
   std::map<std::pair<const Place*, std::string>, Place> places_;  // by parent and step
   std::map<Dot, Taken> taken_;
+  Dot parsed_dot_;
+  documents::Document parsed_base_;
   std::size_t bytes_ = 0;
 };
 

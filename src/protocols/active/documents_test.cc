@@ -53,6 +53,11 @@ TEST_F(SiteDocuments, concurrent_writes_survive_or_are_reported_in_all_sites) {
       {"[1]", "JSON.ARRPOP k", "JSON.ARRAPPEND k $ 3", "[3]", ""},
       {"[1]", "JSON.ARRAPPEND k $ 2", "JSON.SET k $ [5]", "[5,2]", ""},
       {"[1]", "JSON.SET k $ [2]", "JSON.SET k . [3]", "[3]", "a  [2]"},
+      {"[1]", "JSON.SET k $[0] 5", "JSON.SET k $ [0]", "[0]", "a $[0] 5"},
+      {"[1]", "JSON.SET k $ [0,0]", "JSON.SET k $[0] 5", "[5,0]", ""},
+      {R"({"a":1,"b":2})", "JSON.DEL k a", R"(JSON.SET k $ {"a":7})", R"({"a":7})",
+       R"(a $["a"] JSON.DEL)"},
+      {"{}", "JSON.SET k a 1; JSON.SET k a 2", R"(JSON.SET k $ {"b":7})", R"({"b":7,"a":2})", ""},
       {"[1]", "DEL k", "JSON.SET k $[0] 3", "", "b $[0] 3"},
       {"[1]", "JSON.SET k $ [2]", "JSON.DEL k", "[2]", ""},
       {"[[1]]", "JSON.SET k $[0] 0", "JSON.SET k $[0][0] 3", "[0]", "b $[0][0] 3"},
@@ -73,11 +78,15 @@ TEST_F(SiteDocuments, concurrent_writes_survive_or_are_reported_in_all_sites) {
   }
 }
 
-TEST_F(SiteDocuments, a_pop_reports_an_element_that_its_client_has_not_received) {
+TEST_F(SiteDocuments, a_pop_removes_only_the_element_that_its_client_has_seen) {
   begin("[1,2,3]");
   for (const std::size_t site : {0U, 1U}) call(site, "JSON.ARRPOP k $ 0");
-  EXPECT_EQ(outcome(), "[3]");
-  EXPECT_EQ(losses(0), "b $ 2");
+  EXPECT_EQ(outcome(), "[2,3]");
+  EXPECT_EQ(losses(0), "b $ JSON.ARRPOP 0");
+  begin("[1,2,3,4]");
+  call(0, "JSON.DEL k $[?(@==1)]");
+  call(1, "JSON.DEL k $[?(@==3)]");
+  EXPECT_EQ(outcome(), "[2,4]");
 }
 
 TEST_F(SiteDocuments, usual_edits_do_not_send_the_document) {

@@ -209,7 +209,9 @@ void KeyHistory::run_edits(std::set<Dot> dots, Block& out, Findings& found) {
     const Order order{dot.writer, dot.position};
     return cell.changes.contains(order) || (!cell.revivals.empty() && cell.lapsed.contains(order));
   };
-  if (!paths_.run(std::move(dots), stands, out, found.conflicts)) found.repairs.emplace_back();
+  const Value base = cell.values.empty() ? Value() : std::ranges::max(cell.values, {}, &Value::dot);
+  if (!paths_.run(std::move(dots), {base.dot, base.text}, stands, out, found.conflicts))
+    found.repairs.emplace_back();
 }
 
 // Returns false if the change had no effect.
