@@ -156,16 +156,6 @@ class Keyspace {
   bool has(Rarity rarity) const {
     return std::ranges::any_of(databases_, [&](const auto& tables) { return tables->has(rarity); });
   }
-  // Also returns true for a value that has come and gone since the last forget().
-  bool has_had(Rarity rarity) const {
-    return (std::atomic_ref(context_.stored_rarities) >> std::to_underlying(rarity) & 1U) != 0 ||
-           has(rarity);
-  }
-  // Call this alone on the node.
-  void forget(Rarity rarity) {
-    if (!has(rarity))
-      std::atomic_ref(context_.stored_rarities) &= ~(1U << std::to_underlying(rarity));
-  }
 
   // The old content, which the caller frees (in the background, if it is large).
   std::shared_ptr<TableSet> detach(unsigned database);
@@ -219,6 +209,8 @@ class Keyspace {
   std::uint32_t table_count_;
   int table_shift_;  // the first bits of a hash choose the table
   std::unique_ptr<Table[]> empty_tables_;
+  friend class RecentRarities;
+
   TableContext context_;
   SnapshotGuard guard_;
   std::unique_ptr<PartitionLock[]> locks_;

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "data/store/recent_rarities.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
 #include "node/storage/snapshots.h"
@@ -63,15 +64,15 @@ void Replicas::close_syncing(Bytes reason) {
 }
 
 std::vector<replication::Extension> Replicas::extensions() const {
-  const store::Keyspace& keyspace = node_.keyspace();
+  const store::RecentRarities recent(node_.keyspace());
   std::vector<replication::Extension> used;
   for (const values::Type type : values::kOpaqueTypes)
     if (const replication::Extension its = describe(type).capability;
-        keyspace.has_had(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
+        recent.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
       used.push_back(its);
   if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
-      (keyspace.has_had(store::Rarity::stream_with_producers) ||
-       keyspace.has_had(store::Rarity::stream_with_released)))
+      (recent.has(store::Rarity::stream_with_producers) ||
+       recent.has(store::Rarity::stream_with_released)))
     used.push_back(replication::kStreamsOfRedis8);
   return used;
 }
@@ -114,14 +115,14 @@ void Replicas::note_extensions() {
 // A value that has been deleted is still in the log, where a replica would skip it together with
 // the rest of its transaction. It therefore counts until all such replicas have been disconnected.
 void Replicas::forget_deleted_values() {
-  store::Keyspace& keyspace = node_.keyspace();
+  store::RecentRarities recent(node_.keyspace());
   for (std::size_t number = 0; number < store::kRarities; ++number) {
     const auto rarity = static_cast<store::Rarity>(number);
-    if (!keyspace.has_had(rarity) || keyspace.has(rarity)) continue;
+    if (!recent.has(rarity) || node_.keyspace().has(rarity)) continue;
     note_extensions();
     for_each([&](Feed& feed) { check_extensions(feed, extensions()); });
     // No command is then running, so the log has all that have stored such a value.
-    node_.main_worker().alone([&] { keyspace.forget(rarity); });
+    node_.main_worker().alone([&] { recent.forget(rarity); });
   }
 }
 
