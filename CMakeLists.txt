@@ -44,7 +44,7 @@ target_link_libraries(banyan_json PRIVATE nlohmann_json::nlohmann_json)
 banyan_folder(http base)
 banyan_folder(topology resp base)
 banyan_folder(client/transport resp base)
-banyan_folder(client transport topology resp base)
+banyan_folder(client transport topology resp base BATCHES ". facts")
 # A program that is linked by hand finds all of src/client in one archive.
 target_sources(banyan_client PRIVATE $<TARGET_OBJECTS:banyan_transport>)
 banyan_folder(library client net os)
@@ -74,6 +74,10 @@ banyan_folder(commands/keys strings streams collections filters json_commands co
 banyan_folder(users commands config base)
 target_link_libraries(banyan_users PUBLIC OpenSSL::Crypto)
 banyan_folder(users/catalog users commands base)
+banyan_folder(search/requests AS search resp base BATCHES ". ../text ../rows ../schema ../coordinator")
+target_link_libraries(banyan_search PRIVATE utf8proc)
+banyan_folder(search/index search collections store json_path topology base BATCHES ". ../postings ../query ../matching")
+target_link_libraries(banyan_index PRIVATE stemmer)
 banyan_folder(scripts/libraries base)
 target_link_libraries(banyan_libraries PUBLIC xxhash)
 banyan_use_lua(banyan_libraries)
@@ -90,9 +94,10 @@ banyan_folder(protocols/sentinel quorum resp config base)
 banyan_folder(protocols/cluster quorum resp config base)
 banyan_folder(protocols/storage log config base)
 # The node and the program around it are one library, because they share the headers that take longest to read.
-banyan_folder(node dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
+banyan_folder(node index dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
   resp config net os base
-  BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server")
+  BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server"
+  "search search/commands")
 target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto zstd)
 banyan_folder(changes client replication persist json resp base BATCHES ". sources")
 banyan_folder(proxy_settings client base)
@@ -106,7 +111,7 @@ banyan_folder(programs/proxy/pinning client resp base)
 banyan_folder(programs/proxy/turns base)
 banyan_folder(programs/proxy/links client resp base)
 banyan_folder(programs/proxy/hot proxy_settings client resp base)
-banyan_folder(programs/proxy/core AS proxy pinning turns links hot proxy_settings catalog users commands client json resp http config base
+banyan_folder(programs/proxy/core AS proxy search pinning turns links hot proxy_settings catalog users commands client json resp http config base
   BATCHES ". ../commands ../sessions")
 target_link_libraries(banyan_proxy PUBLIC OpenSSL::Crypto)
 banyan_folder(programs/proxy AS proxy_program proxy client net os options base)
@@ -122,7 +127,7 @@ include(cmake/page.cmake)
 banyan_folder(programs/check changes persist store values encodings log resp config os options base)
 banyan_folder(programs/relay changes client http net os options base)
 target_include_directories(banyan_relay SYSTEM PRIVATE ${RDKAFKA_INCLUDE})  # the library is loaded at run time
-banyan_folder(programs/backup changes scripts keys client json http curl net os options base
+banyan_folder(programs/backup search changes scripts keys client json http curl net os options base
   BATCHES ". restoring" store recording)
 target_link_libraries(banyan_backup PUBLIC pugixml zstd OpenSSL::Crypto)
 banyan_folder(programs/deploy AS deploy_program yaml deploy net os options base)
@@ -171,7 +176,7 @@ if(BANYAN_TESTS)  # what tests use from above their folder
   target_link_libraries(proxy_test banyan_sim)
   target_link_libraries(dashboard_store_test banyan_net)
   target_link_libraries(dashboard_slots_test banyan_net)
-  foreach(folder commands collections json_commands users scripts dispatch)
+  foreach(folder commands collections json_commands index users scripts dispatch)
     target_link_libraries(${folder}_test banyan_keys)
   endforeach()
   target_link_libraries(node_test banyan_sim)

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/number.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 namespace banyan::changes {
 namespace {

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "base/overloaded.h"
 #include "base/take_until.h"
+#include "resp/index_writes.h"
 #include "resp/receipt_note.h"
 #include "resp/request_writer.h"
 
@@ -380,6 +381,9 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
     return !words.empty() && equals_ignoring_case(words[0], name);
   };
   block_bytes_ += static_cast<std::int64_t>(size);
+  const std::array<Bytes, 2> merge{"FT._MERGE", words.size() == 2 ? words[1] : Bytes()};
+  if (resp::is_index_note(words) || is("FT._MERGE"))
+    words = settings_.keeps_everything ? std::span<const Bytes>(merge) : words.first(0);
   if (is("SELECT") && words.size() == 2) {
     database_ = parse_int(words[1]).value_or(0);
   } else if (is("MULTI")) {

@@ -34,6 +34,8 @@ class ChangeSink {
   // `version` is the version of the RDB format in which the primary wrote the key.
   virtual void on_key(std::int64_t database, const persist::RdbKey& key, int version) = 0;
   virtual void on_function(Bytes code) = 0;
+  // Called for each definition of a search index in the snapshot.
+  virtual void on_indexes() {}
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
   // Called when data have arrived or the connection has ended.
@@ -104,6 +106,10 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const persist::RdbKey& key) override;
   Result<> on_function(Bytes code) override;
+  Result<> on_indexes(std::uint64_t, std::span<const Bytes>) override {
+    sink_.on_indexes();
+    return {};
+  }
   Result<> on_module(Bytes name) override {
     return settings_.keeps_everything ? Result<>() : RdbSink::on_module(name);
   }

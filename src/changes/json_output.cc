@@ -6,7 +6,7 @@
 #include "base/number.h"
 #include "base/text_file.h"
 #include "changes/key_json.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 namespace banyan::changes {
 namespace {

@@ -91,6 +91,9 @@ class Shard final : private ChangeSink {
   void on_snapshot_begin() override;
   void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
   void on_function(Bytes code) override;
+  void on_indexes() override {
+    log_notice("the source has search indexes, whose definitions are not copied");
+  }
   void on_snapshot_end(const StreamPosition& at) override;
   void on_change(const Change& change) override;
   void on_news() override { context_.owner.wake(); }

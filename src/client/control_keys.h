@@ -10,7 +10,7 @@
 #include <span>
 #include <string>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "client/router.h"
 
 namespace banyan::client {

@@ -45,6 +45,7 @@ class Discovery {
   // These return null if the deployment is of another kind.
   ClusterFollower* cluster() { return cluster_ ? &*cluster_ : nullptr; }
   SlotMapFollower* slot_map() { return slot_map_ ? &*slot_map_ : nullptr; }
+  const SlotMapFollower* slot_map() const { return slot_map_ ? &*slot_map_ : nullptr; }
   HomeFollower* homes() { return homes_ ? &*homes_ : nullptr; }
 
   KnownTopology known() const;

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "base/glob.h"
-#include "client/command_facts.h"
 #include "client/delivery.h"
+#include "client/facts/command_facts.h"
 #include "resp/request_parser.h"
 
 namespace banyan::client {

@@ -31,6 +31,18 @@ bool is_in_place(const Router& router, Bytes pattern, Place place) {
          (decides_place(router.deployment(), beginning) && router.place_of(beginning) == place);
 }
 
+// A cursor stays on the server that has opened it, so all commands for an index go to one primary.
+// Reading a cursor twice would skip rows.
+void route_search(const Router& router, const CommandFacts& facts, std::span<const Bytes> words,
+                  Command& command) {
+  const bool is_cursor = facts.name.starts_with("ft.cursor");
+  const std::size_t index = is_cursor ? 2 : 1;
+  if (!router.has_one_group() && words.size() > index)
+    command.place = router.place_of(words[index]);
+  if (facts.name != "ft.search") command.from = ReadFrom::primary;
+  command.is_readonly &= !is_cursor;
+}
+
 }  // namespace
 
 bool asks_one_group_for_subscribers(const Router& router, const CommandFacts& facts) {
@@ -64,6 +76,7 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     // A command that kills a script must not be queued after that script on the same connection.
     command.blocks =
         will_block(*facts, words) || facts->name == "script|kill" || facts->name == "function|kill";
+    if (key == 0 && is_search(*facts)) route_search(router, *facts, words, command);
   } else if (words.size() > 1 && !router.has_one_group()) {
     command.place = router.place_of(words[1]);  // see find_place_of_unknown()
   } else if (words.size() == 1) {

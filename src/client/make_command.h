@@ -6,7 +6,7 @@
 #include <optional>
 #include <span>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "client/router.h"
 
 namespace banyan::client {
@@ -39,6 +39,11 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
 // servers, so in other deployments a wrong guess could lose a write. In that case the result is an
 // error, which becomes the reply.
 Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes> words);
+
+// Returns whether one server can answer a search command for the whole deployment.
+inline bool reaches_all_keys(const Router& router) {
+  return router.has_one_group() || (router.is_cluster() && !router.deployment().has_prefixes());
+}
 
 // Returns true for PUBSUB with sharded groups. A proxy subscribes on all of them, so the sum of
 // their replies would count it several times.

@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/number.h"
-#include "client/command_facts.h"
 #include "client/control_keys.h"
+#include "client/facts/command_facts.h"
 #include "client/position.h"
 #include "client/scan.h"
 #include "resp/reply_cutter.h"
@@ -344,7 +344,8 @@ Bytes last_reply(Bytes replies) {
 }
 
 bool concerns_all_servers(const CommandFacts& facts) {
-  return facts.name == "scan" || (facts.spread == Spread::everywhere && facts.name != "ping");
+  return facts.name == "scan" || is_search(facts) ||
+         (facts.spread == Spread::everywhere && facts.name != "ping");
 }
 
 bool may_have_run(Bytes error) {
@@ -370,6 +371,11 @@ Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<
   if (facts != nullptr && concerns_position(*facts)) [[unlikely]]
     return run_for_position(router, *facts, words, options, answer);
   if (router.is_plain()) return router.start(make_command(router, facts, words, options), answer);
+  if (facts != nullptr && facts->first_key == 0 && is_search(*facts) && !reaches_all_keys(router)) {
+    answer.on_reply(fmt::format("-ERR {} needs banyan-proxy to reach all of several groups\r\n",
+                                upper(facts->name)));
+    return {};
+  }
   if (facts != nullptr && is_scan(*facts) && run_scan(router, *facts, words, options, answer))
     return {};
   const bool is_split =

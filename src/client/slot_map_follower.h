@@ -43,6 +43,7 @@ class SlotMapFollower {
 
   // Asks all primaries for the version of the map. After the first call, it repeats by itself.
   void poll();
+  const topology::SlotMap& map() const { return leases_.map(); }
   bool has_map() const { return leases_.has_map(); }
   bool has_recent_map() const;  // a primary has just confirmed it
 

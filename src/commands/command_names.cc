@@ -121,6 +121,7 @@ constexpr CategoryRule kCategories[] = {
     {"cms", [](const CommandSpec& spec) { return spec.name.starts_with("cms."); }},
     {"topk", [](const CommandSpec& spec) { return spec.name.starts_with("topk."); }},
     {"json", is_of<Group::json>},
+    {"search", is_of<Group::search>},
 };
 
 const CategoryRule* find_category(std::string_view name) {
@@ -164,6 +165,8 @@ std::string_view name_of(Group group) {
       return "geo";
     case Group::json:
       return "json";
+    case Group::search:
+      return "search";
     case Group::filter:
       return "filter";
     case Group::pubsub:
@@ -210,7 +213,7 @@ Words all_categories() {
 }
 
 bool is_category(std::string_view name) {
-  constexpr std::array<Bytes, 5> kForeign = {"array", "json", "search", "tdigest", "timeseries"};
+  constexpr std::array<Bytes, 3> kForeign = {"array", "tdigest", "timeseries"};
   return find_category(name) != nullptr || std::ranges::count(kForeign, lower(name)) > 0;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "resp/index_writes.h"
 
 namespace banyan::commands {
 
@@ -105,7 +106,9 @@ Found Registry::resolve(std::span<const std::string_view> words) const {
 }
 
 Found Registry::resolve_in_stream(std::span<const std::string_view> words) const {
-  return words.empty() ? Found() : resolve(look_up_in_stream(words[0]), words);
+  if (words.empty()) return {};
+  const Bytes for_indexes = resp::index_command_of(words);
+  return resolve(look_up_in_stream(for_indexes.empty() ? words[0] : for_indexes), words);
 }
 
 Found Registry::resolve(const Found& first, std::span<const std::string_view> words) {

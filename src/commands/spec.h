@@ -110,6 +110,7 @@ enum class Group : std::uint8_t {
   cluster,
   sentinel,
   json,
+  search,
 };
 // ACL categories beyond those that follow from flags (write, read, fast, slow, admin, dangerous,
 // blocking, pubsub) and group.

@@ -35,6 +35,10 @@ constexpr Setting kTable[] = {
      .summary =
          "When a script has run for this many milliseconds, the clients that wait for it receive a "
          "BUSY error, and SCRIPT KILL can stop it; 0 lets scripts run indefinitely."},
+    {.name = "search-timeout",
+     .kind = integer<In<&Limits::search_timeout>>(0, kMillisecondsMax),
+     .summary = "A [query](search.md) without a TIMEOUT of its own returns an error after this "
+                "many milliseconds; 0 sets no limit."},
     {.name = "lua-legacy-results",
      .kind = boolean<In<&Limits::lua_legacy_results>>(),
      .summary = "Makes Lua's library functions return [what they did with "

@@ -1,4 +1,5 @@
 #include "dispatch/batch.h"
+#include "resp/index_writes.h"
 
 namespace banyan::dispatch {
 
@@ -69,6 +70,9 @@ void Batch::take(std::span<const std::span<const Bytes>> commands) {
     const bool is_same = before != nullptr && before->found.only_key != 0 &&
                          same_bytes(words_[before->word], words[0]);
     request.found = is_same ? before->found : registry_.look_up_in_stream(words[0]);
+    if (request.found.only_key == 0)
+      if (const Bytes name = resp::index_command_of(words); !name.empty())
+        request.found = registry_.look_up_in_stream(name);
     prepare(request);
   }
 }

@@ -73,6 +73,7 @@ class Routes {
   Instant extend_lease(Instant until) { return lease_.exchange(until); }  // returns the old end
   bool has_lease(Instant now) const { return now < lease_.load(std::memory_order_relaxed); }
   bool is_at_hand(std::uint32_t slot) const { return at_hand_[slot]; }
+  const std::bitset<kClusterSlots>& at_hand() const { return at_hand_; }
   // This node's, or its primary's.
   bool is_ours(std::uint32_t slot) const {
     const SlotMap::Place owner = map_.owners[slot];

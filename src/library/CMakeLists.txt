@@ -15,7 +15,7 @@ find_path(BANYAN_FMT_INCLUDE fmt/core.h REQUIRED)
 
 get_filename_component(source ${CMAKE_CURRENT_SOURCE_DIR} DIRECTORY)
 set(files)
-foreach(folder base resp topology client/transport client library)
+foreach(folder base resp topology client/transport client/facts client library)
   file(GLOB found CONFIGURE_DEPENDS ${source}/${folder}/*.cc)
   list(APPEND files ${found})
 endforeach()

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "library/call.h"
 
 namespace banyan::v1::detail {

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "library/batch.h"
 #include "resp/request_writer.h"
 

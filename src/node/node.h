@@ -41,6 +41,7 @@ class Migrations;
 class Pause;
 class Persistence;
 class Replication;
+class SearchDriver;
 class SentinelDriver;
 class Shutdown;
 class SlowLog;
@@ -87,7 +88,6 @@ class Node : public commands::NodeBase, public NodeHooks {
   log::Log& log() { return log_; }
   dispatch::Policy& policy() { return policy_; }
   dispatch::KeyInterest& interest() { return interest_; }
-  const dispatch::PubSub& pubsub() const { return pubsub_; }
   dispatch::Shared& shared() { return shared_; }
   const std::string& run_id() const { return run_id_; }
   Instant started() const { return started_; }
@@ -121,6 +121,7 @@ class Node : public commands::NodeBase, public NodeHooks {
   Pause& pause() { return *parts_.pause; }
   Persistence& persistence() { return *parts_.persistence; }
   Replication& replication() { return *parts_.replication; }
+  SearchDriver& search() { return *parts_.search; }
   SentinelDriver* sentinel() { return parts_.sentinel; }  // null: this node holds data
   Shutdown& shutdown() { return *parts_.shutdown; }
   Certificates& certificates() { return *parts_.certificates; }
@@ -152,6 +153,7 @@ class Node : public commands::NodeBase, public NodeHooks {
     Pause* pause = nullptr;
     Persistence* persistence = nullptr;
     Replication* replication = nullptr;
+    SearchDriver* search = nullptr;
     SentinelDriver* sentinel = nullptr;
     Shutdown* shutdown = nullptr;
     SlowLog* slow_log = nullptr;

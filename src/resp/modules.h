@@ -20,7 +20,7 @@ struct Module {
 };
 
 // Clients detect features by this list. It omits RedisBloom, because Banyan lacks its t-digests.
-inline constexpr Module kModules[] = {{"ReJSON", 80800, "json"}};
+inline constexpr Module kModules[] = {{"ReJSON", 80800, "json"}, {"search", 80800, "search"}};
 
 inline const Module* find_module(Bytes name) {
   for (const Module& its : kModules)
@@ -31,14 +31,15 @@ inline const Module* find_module(Bytes name) {
 // Recognises names such as librejson.so and redisbloom.Linux-x86_64.2.8.so. The file is not read.
 inline bool is_file_of_built_in_module(Bytes path) {
   constexpr auto kStems =
-      std::to_array<Bytes>({"json", "rejson", "redisjson", "valkey-json", "rebloom", "redisbloom"});
+      std::to_array<Bytes>({"json", "rejson", "redisjson", "valkey-json", "rebloom", "redisbloom",
+                            "search", "redisearch", "valkey-search"});
   Bytes file = path.substr(path.rfind('/') + 1);
   if (file.starts_with("lib")) file.remove_prefix(3);
   return std::ranges::count(kStems, lower(file.substr(0, file.find('.')))) > 0;
 }
 
 inline bool is_setting_of_built_in_module(Bytes name) {
-  constexpr Bytes kPrefixes[] = {"json.", "json-", "rejson.", "bf-", "cf-"};
+  constexpr Bytes kPrefixes[] = {"json.", "json-", "rejson.", "bf-", "cf-", "search-", "search."};
   return std::ranges::any_of(kPrefixes, [name](Bytes prefix) { return name.starts_with(prefix); });
 }
 

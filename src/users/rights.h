@@ -57,6 +57,13 @@ class Rights {
       return each.may_read(key) && (!database || each.has_database(*database));
     });
   }
+  // Returns whether one selector allows both the command and every key that begins with `prefix`.
+  bool allows_prefix(const commands::Found& command, std::span<const Bytes> words, Bytes prefix,
+                     commands::KeyUse use, unsigned database) const {
+    return std::ranges::any_of(selectors_, [&](const Selector& each) {
+      return !each.check(command, words, {}, database) && each.allows_prefix(prefix, use);
+    });
+  }
   bool allows_channel(Bytes channel, bool is_pattern) const;
   bool has_all_channels() const;
   bool limits_databases() const {

@@ -280,6 +280,15 @@ bool Selector::allows_all_keys(KeyUse use) const {
          });
 }
 
+// A pattern that ends with a star and matches the prefix also matches whatever follows it.
+bool Selector::allows_prefix(Bytes prefix, KeyUse use) const {
+  return all_keys_ || std::ranges::any_of(keys_, [&](const KeyPattern& key) {
+           const Bytes text = key.pattern.text();
+           return (key.use | use) == key.use && text.ends_with('*') && !text.ends_with("\\*") &&
+                  key.pattern.matches(prefix) && key.pattern.matches(std::string(prefix) + '\0');
+         });
+}
+
 std::string Selector::describe_commands() const {
   std::string text = commands_[commands_.size() - 1] ? "+@all" : "-@all";
   for (const std::string& rule : command_rules_) add_word(text, rule);

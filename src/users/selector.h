@@ -66,6 +66,8 @@ class Selector {
   bool allows_channel(Bytes channel, bool is_pattern) const;
   bool may_read_all_keys() const { return allows_all_keys(commands::KeyUse::reads); }
   bool may_read(Bytes key) const { return allows_key(key, commands::KeyUse::reads); }
+  // Returns whether every key that begins with `prefix` may be used in this way.
+  bool allows_prefix(Bytes prefix, commands::KeyUse use) const;
   bool has_all_channels() const { return all_channels_; }
   std::span<const Pattern> channels() const { return channels_; }
   bool is_unlimited() const { return all_keys_ && all_channels_ && !databases_ && allowed_.all(); }

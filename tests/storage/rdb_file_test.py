@@ -32,7 +32,9 @@ def stopped(nodes: Nodes) -> Node:
 def test_a_file_with_what_cannot_be_loaded_stops_the_start_and_names_it(nodes: Nodes):
     node = stopped(nodes)
     unknown = {
-        "auxiliary data of the module 'ft_index0'":
+        "auxiliary data of the module 'some_type'":
+            b"\xf7" + module("some_type") + b"\x02\x02\x05" + text(b"its data") + b"\x00",
+        "search indexes of the snapshot cannot be loaded":
             b"\xf7" + module("ft_index0") + b"\x02\x02\x05" + text(b"an index") + b"\x00",
         "unsupported module type 'TSDB-TYPE'":
             b"\x07" + text(b"series") + module("TSDB-TYPE") + b"\x02\x05\x00",

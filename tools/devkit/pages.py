@@ -8,7 +8,7 @@ from .common import BUILD, ROOT, DevError, say
 RENDERER = "banyan-render-docs"
 PRESET = "checked"  # of the check, since the tests need that build anyway
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
-         "client": ROOT / "src/client/command_table.inc",
+         "client": ROOT / "src/client/facts/command_table.inc",
          "proxy": ROOT / "src/users/catalog/command_table.inc"}
 
 

@@ -1,4 +1,4 @@
-// The table of the client library, client/command_facts.h, as the command tables have it.
+// The table of the client library, client/facts/command_facts.h, as the command tables have it.
 #pragma once
 
 #include <string>

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/crc.h"
 #include "base/spare_room.h"
+#include "data/persist/saved_indexes.h"
 
 namespace banyan::persist {
 namespace {
@@ -146,18 +147,41 @@ Result<> RdbLoader::deliver(const RdbItem& item) {
             sink_.on_version(header.version);
             return {};
           },
-          [&](const RdbAux& aux) { return sink_.on_aux(aux.key, aux.value); },
+          [&](const RdbAux& aux) { return deliver_aux(aux); },
           [&](const RdbSelectDb& select) { return located(sink_.on_select(select.db)); },
           [&](const RdbResizeDb& r) { return sink_.on_resize(r.keys, r.keys_with_expiry); },
           [&](const RdbKey& key) { return sink_.on_key(key); },
           [&](const RdbFunction& function) { return located(sink_.on_function(function.code)); },
-          [&](const RdbModuleAux& aux) {
-            return located(sink_.on_module(module_name(aux.module_id)));
-          },
+          [&](const RdbModuleAux& aux) { return located(deliver_module(aux)); },
           [&](const RdbSlotInfo&) -> Result<> { return {}; },
           [&](const RdbEof&) { return is_compressed() ? Result<>() : sink_.on_end(); },
       },
       item);
+}
+
+Result<> RdbLoader::deliver_aux(const RdbAux& aux) {
+  TRY_DO(sink_.on_aux(aux.key, aux.value));
+  const std::optional<std::uint64_t> db = database_of_indexes(aux.key);
+  if (!db) return {};
+  const Bytes command[] = {"FT._MERGE", aux.value};
+  return located(sink_.on_indexes(*db, command));
+}
+
+// Definitions that Banyan cannot take over count as data of an unknown module.
+Result<> RdbLoader::deliver_module(const RdbModuleAux& aux) {
+  const std::string name = module_name(aux.module_id);
+  if (!is_search_module(name)) return sink_.on_module(name);
+  const Result<std::vector<IndexCommand>> commands = read_foreign_indexes(aux);
+  if (!commands) {
+    if (Result<> passed = sink_.on_module(name); passed) return passed;
+    return fail(Errc::corrupt,
+                fmt::format("The search indexes of the snapshot cannot be loaded: {}",
+                            commands.error().text()),
+                {ErrorKind::foreign_data});
+  }
+  for (const auto& [db, words] : *commands)
+    TRY_DO(sink_.on_indexes(db, std::vector<Bytes>(words.begin(), words.end())));
+  return {};
 }
 
 Result<> RdbLoader::finish() const {

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "base/bytes.h"
@@ -34,7 +35,11 @@ class RdbSink {
   virtual Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) = 0;
   virtual Result<> on_key(const RdbKey& key) = 0;
   virtual Result<> on_function(Bytes code) = 0;
-  // Data that a module keeps beside keys.
+  // Receives the definitions of search indexes, as commands for resp::index_command_of().
+  virtual Result<> on_indexes(std::uint64_t /*db*/, std::span<const Bytes> /*command*/) {
+    return {};
+  }
+  // Other data that a module keeps beside keys.
   virtual Result<> on_module(Bytes name);
   // Called after the last key, before the checksum is tested. A loader that has found a bad value
   // reports it here, because the checksum says only that something is wrong.
@@ -78,6 +83,8 @@ class RdbLoader {
   Result<> parse(Bytes& bytes);
   Result<> located(Result<> answer) const;
   Result<> deliver(const RdbItem& item);
+  Result<> deliver_aux(const RdbAux& aux);
+  Result<> deliver_module(const RdbModuleAux& aux);
   Result<> verify(std::uint64_t checksum) const;
   void sum_up(const char* to);
 

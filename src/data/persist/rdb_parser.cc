@@ -199,7 +199,7 @@ Result<bool> RdbParser::decode(Bytes item) {
     }
     case RdbOpcode::module_aux: {
       TRY(const std::uint64_t id, reader.length());
-      item_ = RdbModuleAux{id};
+      item_ = RdbModuleAux{id, reader.rest()};
       return true;
     }
     case RdbOpcode::aux: {

@@ -50,6 +50,7 @@ struct RdbFunction {
 };
 struct RdbModuleAux {
   std::uint64_t module_id = 0;
+  Bytes operands = {};
 };
 struct RdbSlotInfo {
   std::uint64_t slot = 0, keys = 0, keys_with_expiry = 0;

@@ -41,6 +41,13 @@ Result<> RdbToCommands::on_function(Bytes code) {
   return {};
 }
 
+// The converted snapshots are our own, which have their definitions before the first key.
+Result<> RdbToCommands::on_indexes(std::uint64_t db, std::span<const Bytes> command) {
+  resp::append_command(*out_, {"SELECT", std::to_string(db)});
+  resp::append_command(*out_, {"PING", command.back()});
+  return {};
+}
+
 Result<> RdbToCommands::on_end() {
   const auto id = log::ReplicationId::parse(history_);
   const auto offset = log::Offset::from_wire(offset_);

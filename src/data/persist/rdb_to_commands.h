@@ -25,6 +25,7 @@ class RdbToCommands final : private RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const RdbKey& key) override;
   Result<> on_function(Bytes code) override;
+  Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
   Result<> on_end() override;
 
   RdbLoader loader_;

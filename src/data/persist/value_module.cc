@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "data/encodings/figures.h"
+#include "data/persist/module_reader.h"
 #include "data/persist/rdb_shape.h"
 #include "data/values/opaque_body.h"
 
@@ -84,46 +85,6 @@ class ModuleWriter final : public encodings::FigureWriter {
   Compression compression_;
   ValueProgress& progress_;
   std::uint64_t elements_ = 0;  // that were met
-};
-
-class ModuleReader final : public encodings::FigureReader {
- public:
-  ModuleReader(RdbReader& reader, const HashSecret& secret) : reader_(reader), secret_(secret) {}
-
-  Result<std::uint64_t> number() override {
-    TRY_DO(expect(kModuleUnsigned));
-    return reader_.length();
-  }
-  // Redis writes signed numbers with the opcode of unsigned ones, although they have their own.
-  Result<std::int64_t> signed_number() override {
-    TRY(const std::uint64_t opcode, reader_.length());
-    if (opcode != kModuleSigned && opcode != kModuleUnsigned)
-      return corrupt("unexpected opcode in module data");
-    TRY(const std::uint64_t bits, reader_.length());
-    return static_cast<std::int64_t>(bits);
-  }
-  Result<double> real() override {
-    TRY_DO(expect(kModuleDouble));
-    return reader_.binary_double();
-  }
-  Result<Bytes> text() override {
-    TRY_DO(expect(kModuleString));
-    return reader_.string(scratch_);
-  }
-  HashSecret secret() const override { return secret_; }
-  Result<> end() { return expect(kModuleEnd); }
-  std::unexpected<Error> corrupt(Bytes what) const override { return reader_.corrupt(what); }
-
- private:
-  Result<> expect(std::uint64_t opcode) {
-    TRY(const std::uint64_t found, reader_.length());
-    if (found != opcode) return corrupt("unexpected opcode in module data");
-    return {};
-  }
-
-  RdbReader& reader_;
-  HashSecret secret_;
-  std::string scratch_;
 };
 
 std::optional<Type> type_of_module(std::uint64_t id) {

@@ -71,7 +71,9 @@ class alignas(64) Table {
   // Call before changing the entry of a slot ...
   Entry* begin_write(const Slot& slot) {
     preserve(slot.bucket);
-    return slot.entry();
+    Entry* const entry = slot.entry();
+    if (entry->type() >= values::Type::hash) announce_write(*entry);
+    return entry;
   }
   // ... and after, with where it is now.
   void end_write(const Slot& slot, Entry* entry);
@@ -168,6 +170,7 @@ class alignas(64) Table {
   static unsigned split_bits_of(std::uint64_t hash, unsigned level) {
     return static_cast<unsigned>(hash >> split_base(level)) % (1U << Bucket::kSplitBits);
   }
+  void announce_write(const Entry& entry) const;
   void count_rarities(const Entry& entry, std::int64_t more) const;
   void renew_split_bits(std::uint32_t number);
   void preserve(std::uint32_t number) {

@@ -1,4 +1,4 @@
-// Table: what it knows of the keys, and of the fields of hashes, that expire.
+// Table: what it knows of the keys and the fields of hashes that expire, and of its collections.
 #include "data/store/bucket_chain.h"
 #include "data/store/table_set.h"
 #include "data/values/hash_value.h"
@@ -35,12 +35,21 @@ void Table::count_rarities(const Entry& entry, std::int64_t more) const {
   if (stream.has_released()) owner_->count_rarity(Rarity::stream_with_released, more);
 }
 
+void Table::announce_write(const Entry& entry) const {
+  if (ValueObserver* const observer = owner_->observer())
+    observer->before_write(owner_->number_of(*this), entry);
+}
+
 void Table::note_value(const Entry& entry) {
+  if (ValueObserver* const observer = owner_->observer())
+    observer->on_insertion(owner_->number_of(*this), entry);
   if (may_be_rare(entry.type())) return count_rarities(entry, 1);
   move_field_expiry(entry.key(), kNoExpiry, soonest_field_expiry(entry.type(), entry.body()));
 }
 
 void Table::forget_value(const Entry& entry) {
+  if (ValueObserver* const observer = owner_->observer())
+    observer->before_removal(owner_->number_of(*this), entry);
   if (may_be_rare(entry.type())) return count_rarities(entry, -1);
   move_field_expiry(entry.key(), soonest_field_expiry(entry.type(), entry.body()), kNoExpiry);
 }

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "data/store/table.h"
+#include "data/store/value_observer.h"
 
 namespace banyan::store {
 
@@ -51,6 +52,10 @@ class TableSet {
   std::uint32_t number_of(const Table& table) const {
     return static_cast<std::uint32_t>(&table - content()->tables.get());
   }
+
+  ValueObserver* observer() const { return observer_.get(); }  // null if there is none
+  // Must be called alone on the node.
+  void set_observer(std::unique_ptr<ValueObserver> observer) { observer_ = std::move(observer); }
 
   // From now on the tables share `context` with others. Alone on the node.
   void join(const TableContext& context);
@@ -136,6 +141,7 @@ class TableSet {
   const TableContext* context_;
   std::atomic<Table*> tables_;
   std::atomic<const Content*> content_ = nullptr;  // null: not open
+  std::unique_ptr<ValueObserver> observer_;
 };
 
 }  // namespace banyan::store

@@ -183,6 +183,8 @@ active::Slots ActiveSite::send_piece(const DeferredReply& client, const active::
   }
   std::vector<std::string> libraries;
   for (auto& [name, text] : data().libraries()) libraries.push_back(std::move(text));
+  for (const auto& [database, catalog] : data().catalogs())
+    if (asking.protocol() >= 5U) libraries.push_back(fmt::format("{} {}", database, catalog));
   context_->answer(
       client,
       active::make_copy(site.begin_packing(piece, asking.protocol() >= 3U)->all(), piece, data()),

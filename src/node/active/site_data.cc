@@ -1,4 +1,5 @@
 #include "node/active/site_data.h"
+#include "node/search/search_driver.h"
 
 #include <fmt/core.h>
 
@@ -241,6 +242,8 @@ std::map<std::string, std::string> SiteData::libraries() const {
   return texts;
 }
 
+std::map<unsigned, std::string> SiteData::catalogs() const { return node_.search().catalogs(); }
+
 void SiteData::insert(unsigned database, persist::OwnedEntry entry) {
   commands::Database keys(node_.main_worker().dispatcher().context(), database);
   const store::Key key = keys.key(entry->key());
@@ -269,7 +272,7 @@ void SiteData::report_event(Bytes name, Bytes text) {
 
 void SiteData::on_conflict(active::Conflict conflict) {
   ++conflict_counts_[static_cast<std::size_t>(conflict.kind)];
-  if (!node_.pubsub().is_silent(dispatch::Topic::channel))
+  if (!node_.shared().pubsub.is_silent(dispatch::Topic::channel))
     publish("+conflict", fmt::format("{} {} {} {} {} {}", name_of(conflict.kind), conflict.database,
                                      resp::quoted(conflict.key), resp::quoted(conflict.cell),
                                      resp::quoted(conflict.lost), conflict.site));

@@ -86,6 +86,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   bool write(unsigned database, std::span<const Bytes> words, std::string& logged) override;
   void set_aside(unsigned database, Bytes commands) override { set_aside_.add(database, commands); }
   std::map<std::string, std::string> libraries() const override;
+  std::map<unsigned, std::string> catalogs() const override;
 
   std::size_t memory_bytes() const override;
   std::size_t page_bytes() const override { return page_bytes_; }

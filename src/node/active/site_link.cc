@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/take_until.h"
 #include "node/active/key_uses.h"
 #include "node/storage/eviction.h"
 
@@ -295,7 +296,8 @@ void SiteLink::ask_for_copy() {
 // the writes that this one will need next.
 void SiteLink::on_copy(resp::Value reply) {
   if (reply.kind == resp::Value::Kind::array) {
-    // The first item has the keys, and the others are the libraries of functions.
+    // The first item has the keys. Each other one is a library of functions, or the number of a
+    // database followed by its catalog of indexes.
     std::vector<resp::Value>& items = copy_.emplace(SmallCopy{std::move(reply)}).reply.items;
     if (items.empty()) return;
     copy_bytes_.set(items[0].text.capacity());
@@ -303,8 +305,13 @@ void SiteLink::on_copy(resp::Value reply) {
       items[0].text = active::uncompressed(std::move(items[0].text));
       copy_->copy = active::read_copy(items[0].text);
     });
-    for (const resp::Value& library : std::span(items).subspan(1))
-      copy_->copy.functions.emplace_back(library.text);
+    for (const resp::Value& item : std::span(items).subspan(1)) {
+      Bytes rest = item.text;
+      if (const auto database = parse_unsigned(take_until(rest, ' ')))
+        copy_->copy.catalogs.emplace_back(static_cast<unsigned>(*database), rest);
+      else
+        copy_->copy.functions.emplace_back(item.text);
+    }
     return;
   }
   if (!receiver_) receiver_.emplace(context_.node);

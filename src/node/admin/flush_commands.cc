@@ -7,6 +7,7 @@
 #include "node/clients/all_workers.h"
 #include "node/families.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 #include "node/storage/snapshots.h"
 
 namespace banyan::node {
@@ -30,12 +31,20 @@ Result<> flush(Call& call, unsigned first, unsigned end, bool counts) {
   store::Keyspace& keyspace = node.keyspace();
   std::vector<std::shared_ptr<store::TableSet>> old;
   std::uint64_t keys = 0;
+  // A flush at another site deletes only the keys that it has seen, and could not do the same with
+  // indexes. Active sites therefore keep their definitions.
+  search::Catalogs kept;
+  for (unsigned database = first; database < end && call.db.context().site != nullptr; ++database)
+    if (const search::Catalog& catalog = node.search().catalog_of(database); !catalog.is_empty())
+      kept.by_database[database] = catalog;
   for (unsigned database = first; database < end; ++database) {
     call.db.context().observer->on_replace(database, nullptr);
-    if (!keyspace.database(database).is_open()) continue;
+    const store::TableSet& tables = keyspace.database(database);
+    if (!tables.is_open() && tables.observer() == nullptr) continue;
     keys += keyspace.database(database).size();
     old.push_back(keyspace.detach(database));
   }
+  node.search().adopt(kept);
   if (keys > 0 && counts) {
     call.effects().changed(keys);
   } else {

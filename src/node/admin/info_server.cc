@@ -97,7 +97,7 @@ std::string clients_info(Node& node) {
       clients,
       node.cluster_driver() == nullptr ? 0 : node.cluster_driver()->links().figures().links.load(),
       node.settings().network.clients_max, input_max, output_max, held,
-      node.pubsub().count(dispatch::Topic::cached_keys), subscribed, watching,
+      node.shared().pubsub.count(dispatch::Topic::cached_keys), subscribed, watching,
       node.interest().count_watched_keys(), keys.all, keys.when_gone, pause.reason, pause.actions,
       pause.left_ms);
 }

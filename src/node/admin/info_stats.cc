@@ -138,11 +138,12 @@ std::string keys_lines(Node& node, const NodeTotals& totals) {
       node.active_expiry().cycles_cut_short(), totals.keys.evicted,
       std::uint64_t{node.metrics().clients_evicted}, node.shared().script_cache.size().dropped,
       exceeded.total / 1ms, exceeded.present / 1ms, totals.keys.hits, totals.keys.misses,
-      node.pubsub().active_count(dispatch::Topic::channel),
-      node.pubsub().active_count(dispatch::Topic::pattern),
-      node.pubsub().active_count(dispatch::Topic::shard_channel),
+      node.shared().pubsub.active_count(dispatch::Topic::channel),
+      node.shared().pubsub.active_count(dispatch::Topic::pattern),
+      node.shared().pubsub.active_count(dispatch::Topic::shard_channel),
       node.defragmentation().info_lines(), node.shared().tracking.keys(),
-      node.shared().tracking.readers(), node.pubsub().active_count(dispatch::Topic::key_prefix));
+      node.shared().tracking.readers(),
+      node.shared().pubsub.active_count(dispatch::Topic::key_prefix));
 }
 
 std::string loop_lines(Node& node, const NodeTotals& totals) {

@@ -1,5 +1,7 @@
 #include "node/cluster/errands.h"
 
+#include "node/search/search_driver.h"
+
 namespace banyan::node {
 
 namespace {
@@ -13,13 +15,18 @@ void Errands::send(const cluster::Node& target, const Commands& commands, Done d
 }
 
 bool Errands::lacks_functions(const cluster::Node& target) const {
-  return target.slots.empty() && !node_.shared().functions.all().empty();
+  return target.slots.empty() &&
+         (!node_.shared().functions.all().empty() || !node_.search().catalogs().empty());
 }
 
 void Errands::copy_functions(const cluster::Node& target, Task done) {
   Commands loads;
   for (const auto& [name, library] : node_.shared().functions.all())
     loads.push_back({"FUNCTION", "LOAD", library->text});
+  for (const auto& [database, catalog] : node_.search().catalogs()) {
+    loads.push_back({"SELECT", std::to_string(database)});
+    loads.push_back({"FT._MERGE", catalog});
+  }
   const std::string to = fmt::format("{}:{}", target.address.host,
                                      target.address.client_port(node_.settings().tls.cluster));
   send(target, loads, [this, to, done = std::move(done)](const std::string& error) mutable {

@@ -24,8 +24,8 @@ class Errands {
   // Calls `done` in a later turn. That something "already exists" is no error.
   void send(const cluster::Node& target, const Commands& commands, Done done);
 
-  // A node that has joined by CLUSTER MEET has no functions. It gets ours before its first slot
-  // moves by SETSLOT, and keeps a library of the same name. A failure is only logged.
+  // A node that has joined by CLUSTER MEET has no functions and no indexes. It gets ours before its
+  // first slot moves by SETSLOT, and keeps a library of the same name. A failure is only logged.
   bool lacks_functions(const cluster::Node& target) const;
   void copy_functions(const cluster::Node& target, Task done);
 

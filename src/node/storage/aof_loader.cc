@@ -9,6 +9,7 @@
 #include "node/storage/stream_databases.h"
 #include "protocols/active/journal/notes.h"
 #include "resp/client_write.h"
+#include "resp/index_writes.h"
 #include "resp/receipt_note.h"
 
 namespace banyan::node {
@@ -210,7 +211,8 @@ Result<> AofLoader::settle() {
 Result<> AofLoader::on_command(std::span<const Bytes> words) {
   if (snapshot_) adopt_snapshot();
   has_commands_ = true;
-  if (is_for_replicas(words[0]) && !resp::ReceiptNote::parse(words)) {
+  const bool is_index_note = resp::is_index_note(words);
+  if (is_for_replicas(words[0]) && !is_index_note && !resp::ReceiptNote::parse(words)) {
     if (const auto ancestor = log::Ancestry::parse_note(words.back()))
       restored_.ancestry.add(*ancestor);
     if (const auto note = active::read_note(words); note && note->kind == active::Note::slots)
@@ -222,7 +224,7 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
     if (words.size() == 3 && words[1] == "__sentinel__:hello") restored_.was_watched = true;
     return {};
   }
-  if (resp::is_client_write(words[0])) has_unplaced_write_ = true;
+  if (is_index_note || resp::is_client_write(words[0])) has_unplaced_write_ = true;
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
         std::move(fits).error().in("Cannot load the append-only file " + name()));

@@ -5,6 +5,8 @@
 #include "base/number.h"
 #include "data/persist/long_aux.h"
 #include "data/persist/rdb_head.h"
+#include "data/persist/saved_indexes.h"
+#include "node/search/search_driver.h"
 #include "node/storage/stream_databases.h"
 
 namespace banyan::node {
@@ -67,6 +69,7 @@ void warn_of_changed_results(Node& node) {
 
 void DataLoader::adopt_rest(Node& node) {
   node.shared().functions.replace_by(functions_);
+  node.search().adopt(catalogs_);
   if (site_ != nullptr) site_->on_snapshot(std::move(site_state_));
 }
 
@@ -81,7 +84,7 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == "redis-ver") origin_.is_of_luajit = value == "7.2.5" && version_ != 11;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
-      unknown_aux_.size() < kUnknownAuxMax)
+      !persist::database_of_indexes(key) && unknown_aux_.size() < kUnknownAuxMax)
     unknown_aux_.emplace(key.substr(0, 128));
   if (key == persist::kAuxSite && !value.empty()) {
     origin_.has_site_state = true;
@@ -130,6 +133,18 @@ Result<> DataLoader::on_function(Bytes code) {
   return {};
 }
 
+Result<> DataLoader::on_indexes(std::uint64_t db, std::span<const Bytes> command) {
+  const std::size_t count = maker_.content().size();
+  if (db >= count) return std::unexpected(lacks_database(db, count));
+  const Result<> replayed = catalogs_.replay(db, command);
+  if (replayed) return {};
+  const std::string what =
+      command[0] == "FT._MERGE" ? "indexes" : fmt::format("index {:?}", command[1]);
+  return fail(Errc::corrupt,
+              fmt::format("The search {} cannot be loaded: {}", what, replayed.error().text()),
+              {ErrorKind::foreign_data});
+}
+
 Result<> DataLoader::on_last_key() {
   TRY_DO(maker_.finish());
   return foreign_.verdict();
@@ -140,7 +155,8 @@ Result<> DataLoader::on_end() {
   std::uint64_t keys = 0;
   for (const auto& tables : maker_.content()) keys += tables->size();
   CHECK(keys == keys_loaded());
-  if (!origin_.last_write && (keys_seen_ > 0 || !functions_.all().empty()))
+  if (!origin_.last_write &&
+      (keys_seen_ > 0 || !functions_.all().empty() || !catalogs_.by_database.empty()))
     origin_.last_write.emplace();
   return {};
 }

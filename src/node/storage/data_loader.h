@@ -22,6 +22,7 @@
 #include "node/logger.h"
 #include "node/storage/entry_maker.h"
 #include "scripts/function_libraries.h"
+#include "search/schema/changes.h"
 
 namespace banyan::node {
 
@@ -73,7 +74,7 @@ class DataLoader final : private persist::RdbSink {
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
   const Origin& origin() const { return origin_; }
-  // Functions, and what the site knew. Alone on the node, with the data.
+  // Functions, indexes, and what the site knew. Alone on the node, with the data.
   void adopt_rest(Node& node);
 
  private:
@@ -83,6 +84,7 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) override;
   Result<> on_key(const persist::RdbKey& key) override;
   Result<> on_function(Bytes code) override;
+  Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
   Result<> on_last_key() override;
   Result<> on_end() override;
 
@@ -97,6 +99,7 @@ class DataLoader final : private persist::RdbSink {
   std::uint64_t keys_seen_ = 0;
   Origin origin_;
   scripts::FunctionLibraries functions_;
+  search::Catalogs catalogs_;
   std::set<std::string> unknown_aux_;
 };
 

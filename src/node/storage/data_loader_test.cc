@@ -90,8 +90,8 @@ TEST(DataLoaderTest, a_refusal_of_what_the_file_asks_for_tells_where_that_is) {
 }
 
 TEST(DataLoaderTest, data_of_a_module_are_refused_by_its_name) {
-  // Nine letters of six bits, and a version of ten: "ft_index0".
-  const std::string id = std::string("\x81") + std::string("\x7e\xdf\xe2\x9d\xd7\xb1\xd0\x01", 8);
+  // Nine letters of six bits, and a version of ten: "ft_index1".
+  const std::string id = std::string("\x81") + std::string("\x7e\xdf\xe2\x9d\xd7\xb1\xd4\x01", 8);
   for (const auto& [item, refusal] :
        {std::pair(std::string("\xf7") + id + std::string("\x02\x02\x00", 3),
                   "auxiliary data of the module"),
@@ -104,7 +104,7 @@ TEST(DataLoaderTest, data_of_a_module_are_refused_by_its_name) {
     EXPECT_NE(loaded.error().text().find(std::string("The snapshot contains ") + refusal),
               Bytes::npos)
         << loaded.error().text();
-    EXPECT_NE(loaded.error().text().find("'ft_index0'"), Bytes::npos) << loaded.error().text();
+    EXPECT_NE(loaded.error().text().find("'ft_index1'"), Bytes::npos) << loaded.error().text();
   }
 }
 

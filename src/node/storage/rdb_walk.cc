@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include "data/persist/saved_indexes.h"
+#include "node/search/search_driver.h"
 
 #include "base/spare_room.h"
 #include "commands/lfu.h"
@@ -40,6 +42,8 @@ RdbWalk::RdbWalk(Node& node, const Options& options, UnixMs now)
       announced_(keyspace_.database_count()) {
   encoder_.begin(options.info);
   for (const std::string& library : options.functions) encoder_.function(library);
+  for (const auto& [database, catalog] : node.search().catalogs())
+    if (options.with_keys) encoder_.aux(persist::aux_of_indexes(database), catalog);
   walk_ = keyspace_.begin_walk(*this, options.only);
   keys_total_ = walk_->keys_total();
 }

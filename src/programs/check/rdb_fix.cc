@@ -79,6 +79,11 @@ class Salvage final : public persist::RdbSink {
     encoder_.function(code);
     return {};
   }
+  Result<> on_indexes(std::uint64_t, std::span<const Bytes> command) override {
+    if (command[0] != "FT._MERGE")  // on_aux() has kept that
+      console_.say("Left out: the search index or alias '{}'", command[1]);
+    return {};
+  }
   Result<> on_module(Bytes name) override {
     console_.say("Left out: the auxiliary data of module '{}'", name);
     return {};

@@ -7,7 +7,7 @@
 #include <functional>
 #include <map>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "json/reply.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/element.h"

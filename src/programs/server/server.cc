@@ -112,6 +112,7 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
             .migrations = &migrations_,
             .pause = &pause_,
             .persistence = &persistence_,
+            .search = &search_,
             .shutdown = &shutdown_,
             .slow_log = &slow_log_,
             .transit = &transit_};
@@ -153,6 +154,7 @@ void Server::start_workers() {
     worker.dispatcher().context().reclaimer = reclaimers_.back().get();
     worker.set_durability(certain_replies_);
     worker.set_client_total(client_memory_);
+    if (w != 0) worker.set_turn_work([this, &worker] { return search_.on_turn(worker); });
     const auto start = [this, &worker] {
       worker.start();
       worker.dispatcher().memory().set_thread(env_.thread_memory());
@@ -386,6 +388,7 @@ bool Server::end_turn() {
   more = snapshots_->step() || more;
   more = active_site_.on_turn() || more;
   more = replication_->on_turn() || more;
+  more = search_.on_turn(main_worker()) || more;
   transit_.on_turn();
   return (cluster_driver_ != nullptr && cluster_driver_->on_turn()) || more;
 }
@@ -412,6 +415,8 @@ void Server::tick() {
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
+  search_.cursors().close_idle(main_worker().loop().now());
+  search_.links().close_idle(main_worker().loop().now());
   sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)

@@ -25,6 +25,7 @@
 #include "node/migration/migration.h"
 #include "node/node.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
 #include "node/storage/background_reclaimer.h"
@@ -144,6 +145,7 @@ class Server final : public Node {
   Persistence persistence_;
   Shutdown shutdown_;
   Migrations migrations_;
+  SearchDriver search_{*this};
   std::unique_ptr<ClusterDriver> cluster_driver_;  // null: not in cluster mode
   std::unique_ptr<SentinelDriver> sentinel_;       // null: this node holds data
   OomScore oom_score_;

@@ -45,6 +45,7 @@ class Data {
   // written before anything more is logged.
   virtual void set_aside(unsigned database, Bytes commands) = 0;
   virtual std::map<std::string, std::string> libraries() const = 0;  // their texts, by name
+  virtual std::map<unsigned, std::string> catalogs() const = 0;      // of indexes, by database
 
   // Also returns a key whose expiry time has passed.
   const store::Entry* find(unsigned database, Bytes key);

@@ -296,7 +296,8 @@ bool is_obeyed(const Write& write) {
   // Sentinels discover each other through this channel, and the Sentinels of two sites must stay
   // apart.
   if (write.is_message()) return write.words.size() > 1 && write.words[1] != "__sentinel__:hello";
-  return write.is_flush() || write.is_function() || reading_of(write) != nullptr;
+  return write.is_flush() || write.is_function() || write.is_catalog() ||
+         reading_of(write) != nullptr;
 }
 
 std::uint64_t name_hash(Bytes text, std::uint64_t seed, bool has_length) {

@@ -187,6 +187,7 @@ class TestSite final : public Data {
     dropped += "]";
   }
   std::map<std::string, std::string> libraries() const override { return {}; }
+  std::map<unsigned, std::string> catalogs() const override { return {}; }
 
   std::string dropped;  // the values that were set aside
   std::vector<Conflict> conflicts;

@@ -327,6 +327,9 @@ std::optional<Rules::Form> Rules::form_of(Bytes command) {
       {nullptr,
        " cluster|flushslot function|delete function|flush function|load function|restore"
        " xgroup|createconsumer xgroup|destroy "},
+      {nullptr,
+       " ft._merge ft._purge ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.drop"
+       " ft.dropindex "},
       {refuse, " swapdb "},
       {add_entry, " xadd "},
       {trim_stream, " xtrim "},

@@ -27,7 +27,7 @@ TEST(SiteRules, every_write_command_has_an_explicit_rule) {
 }
 
 TEST(SiteRules, the_form_of_a_name_gives_no_rule) {
-  for (const Bytes name : {"ft.create", "bf.other", "json.other", "xgroup|other"})
+  for (const Bytes name : {"ft.other", "bf.other", "json.other", "xgroup|other"})
     EXPECT_FALSE(Rules::has_rule(name) || is_obeyed_by_name(name)) << name;
 }
 

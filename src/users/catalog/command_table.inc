@@ -112,6 +112,10 @@ constexpr CommandSpec kConfig[] = {
     {.name = "config|rewrite", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{33554856}},
     {.name = "config|set", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-4}, .flags = Flag{17213424040}},
 };
+constexpr CommandSpec kFt_cursor[] = {
+    {.name = "ft.cursor|del", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {4}, .flags = Flag{2}},
+    {.name = "ft.cursor|read", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-4}, .flags = Flag{2}},
+};
 constexpr CommandSpec kFunction[] = {
     {.name = "function|delete", .summary = {}, .complexity = {}, .since = {}, .group = Group{14}, .arity = {3}, .flags = Flag{16777249}},
     {.name = "function|dump", .summary = {}, .complexity = {}, .since = {}, .group = Group{14}, .arity = {2}, .flags = Flag{32}},
@@ -296,6 +300,22 @@ constexpr CommandSpec kCommands[] = {
     {.name = "fcall_ro", .summary = {}, .complexity = {}, .since = {}, .group = Group{14}, .arity = {-3}, .flags = Flag{656162}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 2, "", KeySpec::Find{1}, 0, 1, 0, 0, 1}}}},
     {.name = "flushall", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-1}, .flags = Flag{16777217}, .categories = Category{3}},
     {.name = "flushdb", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-1}, .flags = Flag{16777217}, .categories = Category{3}},
+    {.name = "ft._catalog", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {1}, .flags = Flag{2}},
+    {.name = "ft._list", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {1}, .flags = Flag{2}},
+    {.name = "ft._merge", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{16777217}},
+    {.name = "ft._part", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-4}, .flags = Flag{67108866}},
+    {.name = "ft._purge", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}, .categories = Category{2}},
+    {.name = "ft.aggregate", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-3}, .flags = Flag{67108866}},
+    {.name = "ft.aliasadd", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}},
+    {.name = "ft.aliasdel", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {2}, .flags = Flag{16777217}},
+    {.name = "ft.aliasupdate", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}},
+    {.name = "ft.alter", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-5}, .flags = Flag{16777221}},
+    {.name = "ft.create", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-4}, .flags = Flag{16777221}},
+    {.name = "ft.cursor", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{0}, .subcommands = kFt_cursor},
+    {.name = "ft.drop", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{16777217}, .categories = Category{2}},
+    {.name = "ft.dropindex", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{16777217}, .categories = Category{2}},
+    {.name = "ft.info", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {2}, .flags = Flag{67108866}},
+    {.name = "ft.search", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-3}, .flags = Flag{67108866}},
     {.name = "function", .summary = {}, .complexity = {}, .since = {}, .group = Group{14}, .arity = {-2}, .flags = Flag{0}, .subcommands = kFunction},
     {.name = "geoadd", .summary = {}, .complexity = {}, .since = {}, .group = Group{11}, .arity = {-5}, .flags = Flag{5}, .keys = {{{KeyFlag{34}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "geodist", .summary = {}, .complexity = {}, .since = {}, .group = Group{11}, .arity = {-4}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},

@@ -4,6 +4,8 @@
 #include "node/active/active_site.h"
 #include "node/clients/pause.h"
 #include "node/log/log_history.h"
+#include "node/search/search_driver.h"
+#include "resp/request_writer.h"
 
 namespace banyan::node {
 
@@ -148,10 +150,16 @@ void MigrationSource::send_question(const moving::Ask& action) {
 }
 
 // A node that joined without redis-cli has none. One that has a library of that name keeps its own.
+// The definitions of indexes go with them.
 void MigrationSource::send_functions() {
   for (const auto& [name, library] : node_.shared().functions.all())
     attempt_->connection.send(std::vector<Bytes>{"FUNCTION", "LOAD", library->text},
                               [](const resp::Value&) {});
+  for (const auto& [database, catalog] : node_.search().catalogs())
+    attempt_->connection.send_encoded(resp::encode_command({"SELECT", std::to_string(database)}) +
+                                          resp::encode_command({"FT._MERGE", catalog}) +
+                                          resp::encode_command({"SELECT", "0"}),
+                                      3, [](const resp::Value&) {});
 }
 
 void MigrationSource::copy() {

@@ -17,6 +17,9 @@ struct BaseReader {
   std::function<Result<>(std::uint64_t database, Bytes key, const std::string& type)>
       on_foreign_key;
   std::function<void(Bytes name)> on_aux = [](Bytes) {};
+  // Receives a command that defines search indexes.
+  std::function<Result<>(std::uint64_t database, std::span<const Bytes> command)> on_indexes =
+      [](std::uint64_t, std::span<const Bytes>) { return Result<>(); };
 };
 
 // Both add the stored bytes to `progress`. The first one only compares the checksum.

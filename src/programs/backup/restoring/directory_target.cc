@@ -10,6 +10,7 @@
 
 #include "base/crc.h"
 #include "data/persist/restore_declaration.h"
+#include "data/persist/saved_indexes.h"
 #include "os/descriptor.h"
 #include "programs/backup/store/folder.h"
 #include "programs/backup/store/times.h"
@@ -154,6 +155,11 @@ Result<> DirectoryTarget::add_key(unsigned database, const store::Entry& entry, 
 
 Result<> DirectoryTarget::add_function(const std::string&, Bytes code) {
   encoder_.function(code);
+  return {};
+}
+
+Result<> DirectoryTarget::add_indexes(unsigned database, const search::Catalog& catalog) {
+  encoder_.aux(persist::aux_of_indexes(database), catalog.encode());
   return {};
 }
 

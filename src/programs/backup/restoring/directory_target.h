@@ -30,6 +30,7 @@ class DirectoryTarget final : public Target {
 
   Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
   Result<> add_function(const std::string& name, Bytes code) override;
+  Result<> add_indexes(unsigned database, const search::Catalog& catalog) override;
   Result<> finish() override;
 
  private:

@@ -96,6 +96,7 @@ class Extraction {
   std::set<changes::Key> unmoved_;   // keys of moving slots that their owners still had
   std::map<changes::Key, persist::OwnedEntry> late_;
   std::map<std::string, std::string> functions_;
+  search::Catalogs catalogs_;
   Extracted totals_;
 };
 
@@ -115,6 +116,9 @@ Result<Extracted> Extraction::run() {
   if (options_.is_partial()) functions_.clear();
   for (const auto& [name, code] : functions_) TRY_DO(target_.add_function(name, code));
   totals_.functions = functions_.size();
+  for (const auto& [database, catalog] : catalogs_.by_database)
+    if (!options_.is_partial() && !catalog.is_empty())
+      TRY_DO(target_.add_indexes(static_cast<unsigned>(database), catalog));
   // After a mistyped pattern, an empty snapshot must not replace a full one.
   if (totals_.keys > 0 || !options_.is_partial()) TRY_DO(target_.finish());
   return totals_;
@@ -135,9 +139,14 @@ Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
     return leave_out(fmt::format("the key {} has the type {}, which Banyan does not have",
                                  short_quote(key), type));
   };
+  const auto on_indexes = [&](std::uint64_t database, std::span<const Bytes> words) -> Result<> {
+    const Result<> ran = replay.run({static_cast<std::int64_t>(database), words});
+    if (ran || options_.is_partial()) return {};
+    return leave_out("a search index cannot be restored: " + ran.error().describe());
+  };
   TRY_DO(load_base(repository_, plan_.backup->bases[shard], progress,
                    {on_key, [&](Bytes code) { return replay.add_function(code); }, on_foreign_key,
-                    [&](Bytes name) { replay.note_aux(name); }}));
+                    [&](Bytes name) { replay.note_aux(name); }, on_indexes}));
   return replay_log(shard, replay, progress);
 }
 
@@ -177,6 +186,8 @@ Result<> Extraction::take_own(Replay& replay) {
       say_once(fmt::format(
           "the shards had different libraries named {}; the library of the first shard is restored",
           name));
+  for (const auto& [database, catalog] : replay.catalogs().by_database)
+    if (has_slots) catalogs_.by_database[database].merge(catalog);
   return replay.for_each(
       [this](unsigned database, store::Entry& entry) { return take_if_own(database, entry); });
 }

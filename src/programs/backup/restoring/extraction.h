@@ -1,4 +1,4 @@
-// Extraction: gives the keys and functions that the source had at a point to a Target.
+// Extraction: gives the keys, functions and indexes that the source had at a point to a Target.
 //
 // How it works  The shards are handled one after the other. A shard without commands in the log is
 //               passed on while its base is read, and any other one is replayed in memory. A shard
@@ -13,6 +13,7 @@
 #include "data/store/entry.h"
 #include "programs/backup/restoring/plan.h"
 #include "programs/backup/store/other_clock.h"
+#include "search/schema/catalog.h"
 
 namespace banyan::backup {
 
@@ -23,11 +24,13 @@ class Target {
   // `expiry` replaces the expiry time of the entry.
   virtual Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) = 0;
   virtual Result<> add_function(const std::string& name, Bytes code) = 0;
+  // Called after the keys, for each database that has had search indexes.
+  virtual Result<> add_indexes(unsigned /*database*/, const search::Catalog&) { return {}; }
   virtual Result<> finish() = 0;
 };
 
 struct ExtractionOptions {
-  changes::Filter filter{};   // if it has patterns or databases, functions are left out too
+  changes::Filter filter{};   // if it has patterns or databases, only keys are restored
   changes::SlotRuns slots{};  // likewise; empty stands for all
   bool shifts_expiry = false;
   bool is_best_effort = false;  // keys and commands that cannot be restored are left out

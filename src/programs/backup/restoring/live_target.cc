@@ -161,6 +161,31 @@ Result<> LiveTarget::add_function(const std::string& name, Bytes code) {
   return {};
 }
 
+// The public commands are used, because an entry of the catalog would lose against a later drop of
+// its index. A name that the target already uses is left as it is.
+Result<> LiveTarget::add_indexes(unsigned database, const search::Catalog& catalog) {
+  TRY_DO(send_batch());
+  TRY_DO(await_batch());
+  std::vector<search::Words> commands, aliases;
+  for (const auto& [name, entry] : catalog.entries()) {
+    if (entry.target) aliases.push_back({"FT.ALIASADD", name, *entry.target});
+    if (entry.definition == nullptr) continue;
+    search::Definition definition = *entry.definition;
+    definition.skips_scan = false;  // the keys are already there
+    search::Words& words = commands.emplace_back(definition.words());
+    words.insert(words.begin(), {"FT.CREATE", name});
+  }
+  commands.insert(commands.end(), aliases.begin(), aliases.end());
+  for (const search::Words& words : commands) {
+    Servers::Request request{.key = {database, ""}, .may_repeat = true};
+    request.commands.add(words);
+    TRY(const Servers::Answers answers, servers_.send_to_each_primary(request));
+    for (const Servers::Answer& answer : answers)
+      if (!answer.error().ends_with("already exists")) TRY_DO(judge("the index", words[1], answer));
+  }
+  return {};
+}
+
 // A failover can undo writes. The count finds a missing key, but not an old or a partial value.
 Result<> LiveTarget::check_primaries() {
   TRY(const PrimaryStates now, read_primaries(servers_));

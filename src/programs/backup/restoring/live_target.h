@@ -28,6 +28,7 @@ class LiveTarget final : public Target {
 
   Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
   Result<> add_function(const std::string& name, Bytes code) override;
+  Result<> add_indexes(unsigned database, const search::Catalog& catalog) override;
   Result<> finish() override;
 
   bool has_begun() const { return has_begun_; }

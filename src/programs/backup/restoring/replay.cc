@@ -8,7 +8,9 @@
 #include "commands/call.h"
 #include "commands/keys/families.h"
 #include "commands/registry.h"
+#include "data/persist/long_aux.h"
 #include "os/process.h"
+#include "resp/index_writes.h"
 #include "scripts/function_dump.h"
 #include "scripts/source.h"
 
@@ -51,11 +53,12 @@ Replay::Replay(bool is_cluster)
 }
 
 bool Replay::knows(std::span<const Bytes> words) {
-  return find_data_command(words) != nullptr ||
+  return find_data_command(words) != nullptr || !resp::index_command_of(words).empty() ||
          std::ranges::count(kNodeCommands, lower(words[0])) > 0;
 }
 
 void Replay::note_aux(Bytes name) {
+  is_of_site_ |= name == persist::kAuxSite;
   if (name.starts_with("banyan-")) author_ = json_commands::Author::banyan;
   if (name == "valkey-ver" && author_ == json_commands::Author::redis)
     author_ = json_commands::Author::valkey;
@@ -80,7 +83,10 @@ Result<> Replay::run(const changes::Command& command) {
   if (const commands::CommandSpec* const spec = find_data_command(words))
     return run_on_keys(*spec, words);
   if (!knows(words)) return fail("Banyan does not have this command");
+  if (!resp::index_command_of(words).empty()) return catalogs_.replay(session_.database, words);
   const std::string name = lower(words[0]);
+  if (name == "flushall" && !is_of_site_) catalogs_ = {};  // an active site keeps its indexes
+  if (name == "flushdb" && !is_of_site_) catalogs_.by_database.erase(session_.database);
   if (name == "function") return run_function_command(words);
   if (name == "swapdb") return swap_databases(words);
   if (name == "cluster" && words.size() > 2 && equals_ignoring_case(words[1], "flushslot"))
@@ -139,6 +145,7 @@ Result<> Replay::swap_databases(std::span<const Bytes> words) {
   TRY(const unsigned first, checked_database(parse_int(words[1])));
   TRY(const unsigned second, checked_database(parse_int(words[2])));
   keyspace_.swap(first, second);
+  std::swap(catalogs_.by_database[first], catalogs_.by_database[second]);
   return {};
 }
 

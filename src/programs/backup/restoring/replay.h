@@ -14,6 +14,7 @@
 #include "commands/keys.h"
 #include "commands/session.h"
 #include "data/persist/owned_entry.h"
+#include "search/schema/changes.h"
 
 namespace banyan::backup {
 
@@ -37,6 +38,7 @@ class Replay {
   // Stops at the first error of `visit`.
   Result<> for_each(const std::function<Result<>(unsigned database, store::Entry& entry)>& visit);
   const std::map<std::string, std::string>& functions() const { return functions_; }  // by name
+  const search::Catalogs& catalogs() const { return catalogs_; }
 
  private:
   Result<> run_on_keys(const commands::CommandSpec& spec, std::span<const Bytes> words);
@@ -49,6 +51,8 @@ class Replay {
   commands::Session session_;
   json_commands::Author author_ = json_commands::Author::redis;
   std::map<std::string, std::string> functions_;
+  search::Catalogs catalogs_;
+  bool is_of_site_ = false;
   std::vector<commands::KeyPosition> positions_;
   std::vector<store::Key> keys_;
 };

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "base/number.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "programs/banyan/takeover/configuration.h"
 #include "resp/info_text.h"
 #include "users/catalog/catalog.h"
@@ -45,13 +45,17 @@ std::vector<std::string> loaded_modules(RemoteServer& redis) {
 
 bool is_json_module(Bytes name) { return name == "ReJSON" || name == "json"; }
 
-// The copy fails if it meets a key of a module. A search index is not a key, so the copy would
-// succeed without it, and the user would not learn that it is lost.
-Result<> check_indexes(RemoteServer& redis) {
-  const auto indexes = redis.ask({"FT._LIST"});
-  if (!indexes || indexes->items.empty()) return {};
-  return fail(fmt::format("{} has the search index {}, and Banyan has no search module.",
-                          redis.name(), indexes->items[0].text));
+// Redis passes over the definitions in our stream, so the way back would lose newer indexes.
+Result<> check_indexes(RemoteServer& ours, RemoteServer& redis) {
+  const resp::Value wanted = ours.ask({"FT._LIST"}).value_or(resp::Value());
+  const resp::Value present = redis.ask({"FT._LIST"}).value_or(resp::Value());
+  for (const resp::Value& index : wanted.items)
+    if (std::ranges::count(present.items, index.text, &resp::Value::text) == 0)
+      return fail(fmt::format(
+          "Redis on {} lacks the search index {}. Drop the index here, and create it there after "
+          "the switch.",
+          redis.name(), index.text));
+  return {};
 }
 
 // Returns one number from a line such as "keys=1,expires=0".
@@ -158,7 +162,6 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
         name, field(info, "master_host"), field(info, "master_port"), kGuide));
   if (parse_int(Bytes(version).substr(0, version.find('.'))).value_or(0) < kVersionMin)
     return fail(fmt::format("Redis {} cannot give up its port while it runs. {}", version, kGuide));
-  if (!loaded_modules(redis).empty()) TRY_DO(check_indexes(redis));
   const auto needed = static_cast<std::uint64_t>(number(info, "used_memory"));
   if (machine.memory_free_bytes > 0 && needed > machine.memory_free_bytes)
     return fail(fmt::format(
@@ -196,13 +199,14 @@ std::string note_on_modules(RemoteServer& redis) {
   constexpr Bytes kPrefix = "cmdstat_";
   std::vector<std::string> modules = loaded_modules(redis);
   std::erase_if(modules, is_json_module);
+  std::erase(modules, "search");
   if (modules.empty()) return "";
   std::vector<std::string> used;
   const Fields statistics = redis.info("commandstats").value_or(Fields{});
   for (const auto& [name, line] : statistics) {
     const std::string command = lower(Bytes(name).substr(std::min(kPrefix.size(), name.size())));
     const Bytes words[] = {command};
-    if (command.contains('.') && command != "ft._list" && client::find_command(words) == nullptr)
+    if (command.contains('.') && client::find_command(words) == nullptr)
       used.push_back(upper(command));
   }
   return fmt::format(
@@ -242,6 +246,7 @@ Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
                     "data it cannot hold.",
                     redis.name(), ours.access().address.port));
   TRY_DO(check_json_module(ours, redis));
+  TRY_DO(check_indexes(ours, redis));
   return check_expiring_fields(redis, leader, *follower);
 }
 

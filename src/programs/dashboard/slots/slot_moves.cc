@@ -10,6 +10,7 @@
 #include "base/overloaded.h"
 #include "operations/answers.h"
 #include "programs/dashboard/slots/key_sweep.h"
+#include "resp/index_writes.h"
 
 namespace banyan::dashboard::slots {
 
@@ -25,7 +26,7 @@ std::string failure_of(const Result<std::vector<Value>>& replies) {
 }
 
 // Loads the function libraries that the target lacks. Its existing libraries are kept, because its
-// own slots use them.
+// own slots use them. The definitions of search indexes are merged in the same way.
 void bring_functions(Caller& caller, const std::string& source, const std::string& target,
                      const std::function<void(const Event& event)>& report) {
   const auto on_loaded = [target, report](const Result<std::vector<Value>>& replies) {
@@ -33,11 +34,11 @@ void bring_functions(Caller& caller, const std::string& source, const std::strin
     for (const Value& reply : *replies)
       if (reply.is_error() &&
           !(reply.text.starts_with("ERR Library ") && reply.text.ends_with("already exists")))
-        return report(Failed{target + " rejects the source's functions: " + reply.text});
+        return report(Failed{target + " rejects the source's functions or indexes: " + reply.text});
     report(Cleared{});
   };
   caller.call(
-      source, {{"FUNCTION", "LIST", "WITHCODE"}},
+      source, {{"FUNCTION", "LIST", "WITHCODE"}, {"FT._CATALOG"}},
       [&caller, target, report, on_loaded](const Result<std::vector<Value>>& replies) {
         if (!replies) return report(Failed{replies.error().describe()});
         // A server that is loading or is busy with a script returns an error, but may have
@@ -50,6 +51,9 @@ void bring_functions(Caller& caller, const std::string& source, const std::strin
           for (std::size_t i = 0; i + 1 < library.items.size(); i += 2)
             if (library.items[i].text == "library_code")
               loads.push_back({"FUNCTION", "LOAD", library.items[i + 1].text});
+        if (const Value& catalog = replies->back();
+            !catalog.is_error() && catalog.text.size() > resp::kCatalogMark.size())
+          loads.push_back({"FT._MERGE", catalog.text});
         if (loads.empty()) return report(Cleared{});
         caller.call(target, loads, on_loaded);
       });

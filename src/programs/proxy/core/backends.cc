@@ -84,7 +84,7 @@ void Backends::share_topology() {
   std::set<std::size_t> heard;
   for (const auto& [access, backend] : backends_) {
     if (backend == nullptr || heard.contains(backend->first_origin)) continue;
-    const topology::KnownTopology known = backend->router.known();
+    const topology::KnownTopology known = backend->router.discovery().known();
     if (known.empty()) continue;
     topologies_.update(servers, known);
     heard.insert(backend->first_origin);

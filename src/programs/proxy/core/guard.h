@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "programs/proxy/core/meters.h"
 #include "programs/proxy/core/user_file.h"
 #include "proxy_settings/operation.h"
@@ -26,6 +26,7 @@ class Guard {
   // Sets the user whose permissions apply. Once set, the user is never null again.
   void set_user(std::shared_ptr<const users::User> user) { user_ = std::move(user); }
   const users::User* user() const { return user_.get(); }
+  const std::shared_ptr<const users::User>& shared_user() const { return user_; }
 
   // Returns the text of an error, or an empty one. `bytes` is the size of the request.
   std::string check(std::span<const Bytes> words, const client::CommandFacts* facts,

@@ -8,7 +8,7 @@
 #include <span>
 
 #include "base/bytes.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 namespace banyan::proxy {
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/number.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "commands/secret_words.h"
 #include "resp/request_writer.h"
 

@@ -27,6 +27,7 @@
 #include "programs/proxy/hot/hot_keys.h"
 #include "programs/proxy/turns/agenda.h"
 #include "programs/proxy/turns/coalescing.h"
+#include "search/requests/cursors.h"
 
 namespace banyan::proxy {
 
@@ -45,6 +46,7 @@ struct Common {
   std::unique_ptr<Topologies> topologies = {};
   std::unique_ptr<UserFile> user_file = {};  // null if the servers check the users
   SharedUsers users = {};                    // as read from the file at the start
+  std::unique_ptr<search::Cursors> cursors = {};
 };
 
 // The time during which a proxy wants its clients to leave; see drain.h.

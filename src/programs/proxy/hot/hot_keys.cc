@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 namespace banyan::proxy {
 

@@ -6,7 +6,7 @@
 // Failure      The command fails at its timeout if no server answers.
 #pragma once
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "client/router.h"
 
 namespace banyan::proxy {

@@ -23,7 +23,8 @@ KeyNames find_key_names(const client::CommandFacts* facts) {
 
 bool ignores_prefixes(const client::CommandFacts& facts) {
   return is_any_of(facts, {"clusterscan", "dbsize", "fcall", "fcall_ro", "flushall", "flushdb",
-                           "migrate", "randomkey", "swapdb", "trimslots"});
+                           "migrate", "randomkey", "swapdb", "trimslots"}) ||
+         client::is_search(facts);
 }
 
 bool names_channels(const client::CommandFacts& facts) {

@@ -4,7 +4,7 @@
 // Threads   Pure functions.
 #pragma once
 
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 namespace banyan::proxy {
 

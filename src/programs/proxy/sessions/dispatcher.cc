@@ -9,6 +9,7 @@
 #include "programs/proxy/commands/blocking_commands.h"
 #include "programs/proxy/commands/call.h"
 #include "programs/proxy/commands/own_commands.h"
+#include "programs/proxy/commands/search_commands.h"
 #include "programs/proxy/commands/transaction_commands.h"
 #include "resp/request_writer.h"
 
@@ -80,8 +81,10 @@ bool dispatch_admitted(const Call& call) {
     call.reply_error(obstacle);
     return true;
   }
+  const bool is_search = request.facts != nullptr && client::is_search(*request.facts);
   if (client.transaction().is_in_multi() && (own == nullptr || !own->ends_transaction)) {
-    queue_command(call, own == nullptr || means_the_same_at_servers(own->name, client.worker()));
+    queue_command(call, own != nullptr ? means_the_same_at_servers(own->name, client.worker())
+                                       : !is_search || !needs_coordinator(client));
     return true;
   }
   const std::size_t bytes = client.transaction().is_in_multi()
@@ -89,7 +92,8 @@ bool dispatch_admitted(const Call& call) {
                                 : request.raw.size();
   if (needs_own_connection(client, bytes) && !client.replies().is_empty()) return false;
   if (own != nullptr) return dispatch_own(call, *own);
-  if (request.facts == nullptr || !client::will_block(*request.facts, request.words)) {
+  if (request.facts == nullptr ||
+      (!is_search && !client::will_block(*request.facts, request.words))) {
     forward(client, request);
     if (client.login().router().deployment().slots != 0 && request.facts != nullptr &&
         client::may_take_two_rounds(*request.facts) && !client.replies().is_empty())
@@ -97,7 +101,7 @@ bool dispatch_admitted(const Call& call) {
     return true;
   }
   if (!client.replies().is_empty()) return false;
-  forward_blocking(client, request);
+  is_search ? run_search_command(call) : forward_blocking(client, request);
   return true;
 }
 

@@ -27,7 +27,8 @@ Proxy::Proxy(Env& env, Settings settings)
               .meters = std::make_unique<Meters>(settings_->operation.limits,
                                                  settings_->operation.clients_max),
               .server_log = std::make_unique<ServerLog>(env),
-              .topologies = std::make_unique<Topologies>()} {}
+              .topologies = std::make_unique<Topologies>(),
+              .cursors = std::make_unique<search::Cursors>(random_seed(env))} {}
 
 Proxy::~Proxy() {
   workers_.clear();  // their clients use the other members until they are destroyed

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 #include "programs/proxy/core/reply_text.h"
 #include "programs/proxy/sessions/session_handover.h"
 

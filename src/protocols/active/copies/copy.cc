@@ -244,12 +244,14 @@ Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, bool
     (void)read_key(site, *prepared, each->first, work);
     replay->remember(each->first);
   }
-  // Functions belong to no slot. They are copied once, with the first one.
+  // Functions and indexes belong to no slot. They are copied once, with the first one.
   const bool has_functions = slots.at(site.own_slots().spans()[0].first) != nullptr;
   Block out(data);
   out.note(0, Note::replaced, copy.state);
   take_keys(copy, out);
   if (has_functions) take_libraries(copy.functions, out);
+  for (const auto& [database, catalog] : copy.catalogs)
+    if (has_functions) out.run(database, {"FT._MERGE", catalog});
   if (replay) {
     Merge::Answers answers;
     const Progress merged = merge_again(site, copy.state, state, out, answers);

@@ -29,7 +29,8 @@ struct Copy {
   };
   Bytes state;  // a packed SlotState
   std::map<KeyName, Key> keys;
-  std::vector<Bytes> functions;  // the libraries
+  std::vector<Bytes> functions;                      // the libraries
+  std::vector<std::pair<unsigned, Bytes>> catalogs;  // of search indexes, by database
 
   // The progress of prepare_copy().
   struct Preparation {

@@ -110,6 +110,9 @@ void Replay::write(const Progress& merged, Writer writer, bool has_functions, Bl
     if (!keys_.empty() && !section.is_in(has_)) add_steps(section);
   for (auto& [name, key] : keys_) write_key(name, key);
   if (has_functions) write_libraries(merged);
+  // The replay takes the place of our writes, and any of those may have defined an index.
+  for (const auto& [database, catalog] : data_.catalogs())
+    out_.run_all(database, resp::encode_command({"FT._MERGE", catalog}), 0);
   // The section has all slots, or each piece of a copy would leave its slots with another progress.
   const auto had = std::make_shared<Progress>(site_.has().only(site_.own_slots()));
   had->replace(merged);

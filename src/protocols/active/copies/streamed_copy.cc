@@ -47,4 +47,9 @@ Result<> StreamedCopy::on_function(Bytes code) {
   return {};
 }
 
+Result<> StreamedCopy::on_indexes(std::uint64_t db, std::span<const Bytes> command) {
+  copy_.catalogs.emplace_back(static_cast<unsigned>(db), texts_.emplace_back(command.back()));
+  return {};
+}
+
 }  // namespace banyan::active

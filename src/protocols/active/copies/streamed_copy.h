@@ -27,6 +27,7 @@ class StreamedCopy final : private persist::RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const persist::RdbKey& key) override;
   Result<> on_function(Bytes code) override;
+  Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
   Result<> on_end() override { return {}; }
 
   const values::EncodingLimits limits_;

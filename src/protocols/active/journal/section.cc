@@ -132,7 +132,7 @@ Write::Keys Write::keys() const {
     case short_name("ping"):
       return {};
     default:
-      return {1};
+      return {is_catalog() ? 0U : 1U};
   }
 }
 

@@ -99,6 +99,8 @@ struct Write {
   }
   bool is_flush() const { return name == short_name("flushdb") || name == short_name("flushall"); }
   bool is_function() const { return name == short_name("function"); }
+  // Catalogs of search indexes merge in any order, so the write needs no rule.
+  bool is_catalog() const { return name == 0 && words[0] == "FT._MERGE"; }
   bool is_message() const {
     return name == short_name("publish") || name == short_name("spublish");
   }

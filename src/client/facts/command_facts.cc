@@ -1,4 +1,4 @@
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@ namespace banyan::client {
 namespace {
 
 constexpr CommandFacts kCommands[] = {
-#include "client/command_table.inc"
+#include "client/facts/command_table.inc"
 };
 
 constexpr std::size_t kPlaces = 2048;  // a power of two, several times the number of commands

@@ -76,13 +76,16 @@ const CommandFacts* find_command(std::span<const Bytes> words);
 // Returns false for reads, and for commands that access no data, such as PING. `facts` may be null.
 inline bool may_write(const CommandFacts* facts) {
   return facts == nullptr ||
-         (!facts->is_readonly && (facts->first_key != 0 || facts->count_at != 0 ||
-                                  !facts->keyword.empty() || facts->spread == Spread::everywhere));
+         (!facts->is_readonly &&
+          (facts->first_key != 0 || facts->count_at != 0 || !facts->keyword.empty() ||
+           facts->name.starts_with("ft.") || facts->spread == Spread::everywhere));
 }
 
 // Returns whether a command that reads no keys, and therefore is not `is_readonly`, can safely run
 // twice anyway. TIME and SCRIPT LOAD are examples.
 bool is_harmless(const CommandFacts& facts);
+
+inline bool is_search(const CommandFacts& facts) { return facts.name.starts_with("ft."); }
 
 // Whether the name is that of a command with subcommands.
 bool is_container(Bytes name);

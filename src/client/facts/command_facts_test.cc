@@ -1,4 +1,4 @@
-#include "client/command_facts.h"
+#include "client/facts/command_facts.h"
 
 #include <gtest/gtest.h>
 

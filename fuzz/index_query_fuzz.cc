@@ -1,0 +1,30 @@
+// Property: any query, with any options, is refused or answered. The total of a search is at least
+// the number of its rows, and its rows survive the way from a shard to a coordinator. The words of
+// the command are the lines of the input.
+#include "base/take_until.h"
+#include "search/matching/shard_for_test.h"
+
+using namespace banyan;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  static search::ShardForTest& shard = []() -> search::ShardForTest& {
+    static search::ShardForTest made;
+    made.send({"HSET", "a", "t", "the running foxes", "g", "x,y", "n", "1", "p", "10,50"});
+    made.send({"HSET", "b", "t", "fox é", "g", "", "n", "-inf"});
+    CHECK(made.define({"FT.CREATE", "i", "SCHEMA", "t", "TEXT", "g", "TAG", "INDEXEMPTY", "n",
+                       "NUMERIC", "SORTABLE", "p", "GEO", "INDEXMISSING"})
+              .has_value());
+    return made;
+  }();
+  if (size == 0) return 0;
+  const bool aggregates = data[0] % 2 != 0;
+  search::Words words{aggregates ? "FT.AGGREGATE" : "FT.SEARCH", "i"};
+  for (Bytes rest(reinterpret_cast<const char*>(data) + 1, size - 1); !rest.empty();)
+    words.emplace_back(take_until(rest, '\n'));
+  Result<search::Found> found = shard.query(words);
+  if (!found) return 0;
+  CHECK(aggregates || (found->rows.size() <= found->total && found->total <= 2));
+  const std::string encoded = search::Part{.found = *std::move(found)}.encode();
+  CHECK(search::Part::decode(encoded)->encode() == encoded);
+  return 0;
+}

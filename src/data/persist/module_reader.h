@@ -1,0 +1,55 @@
+// ModuleReader: reads the operands that a module of Redis or Valkey has written into an RDB file.
+//
+// Threads   None.
+// Failure   corrupt, or need_more.
+#pragma once
+
+#include <string>
+
+#include "data/encodings/figures.h"
+#include "data/persist/rdb_format.h"
+#include "data/persist/rdb_reader.h"
+
+namespace banyan::persist {
+
+class ModuleReader final : public encodings::FigureReader {
+ public:
+  ModuleReader(RdbReader& reader, const HashSecret& secret) : reader_(reader), secret_(secret) {}
+
+  Result<std::uint64_t> number() override {
+    TRY_DO(expect(kModuleUnsigned));
+    return reader_.length();
+  }
+  // Redis writes signed numbers with the opcode of unsigned ones, although they have their own.
+  Result<std::int64_t> signed_number() override {
+    TRY(const std::uint64_t opcode, reader_.length());
+    if (opcode != kModuleSigned && opcode != kModuleUnsigned)
+      return corrupt("unexpected opcode in module data");
+    TRY(const std::uint64_t bits, reader_.length());
+    return static_cast<std::int64_t>(bits);
+  }
+  Result<double> real() override {
+    TRY_DO(expect(kModuleDouble));
+    return reader_.binary_double();
+  }
+  Result<Bytes> text() override {
+    TRY_DO(expect(kModuleString));
+    return reader_.string(scratch_);
+  }
+  HashSecret secret() const override { return secret_; }
+  Result<> end() { return expect(kModuleEnd); }
+  std::unexpected<Error> corrupt(Bytes what) const override { return reader_.corrupt(what); }
+
+ private:
+  Result<> expect(std::uint64_t opcode) {
+    TRY(const std::uint64_t found, reader_.length());
+    if (found != opcode) return corrupt("unexpected opcode in module data");
+    return {};
+  }
+
+  RdbReader& reader_;
+  HashSecret secret_;
+  std::string scratch_;
+};
+
+}  // namespace banyan::persist

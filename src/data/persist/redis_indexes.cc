@@ -1,0 +1,149 @@
+#include "data/persist/redis_indexes.h"
+
+#include <fmt/core.h>
+
+#include "base/number.h"
+
+namespace banyan::persist {
+namespace {
+
+class RedisIndexReader {
+ public:
+  RedisIndexReader(ModuleReader& in, std::uint64_t encoding) : in_(in), encoding_(encoding) {}
+
+  // Appends the commands for one index and its aliases.
+  Result<> read(std::vector<IndexCommand>& commands) {
+    TRY(const std::string name, name_text());
+    words_ = {"FT.CREATE", name};
+    if (Result<> done = read_definition(); !done)
+      return std::unexpected(std::move(done).error().in(fmt::format("the index {:?}", name)));
+    commands.push_back({0, words_});
+    TRY(const std::uint64_t aliases, in_.number());
+    for (std::uint64_t i = 0; i < aliases; ++i) {
+      TRY(const std::string alias, name_text());
+      commands.push_back({0, {"FT.ALIASADD", alias, name}});
+    }
+    return {};
+  }
+
+ private:
+  using Words = std::vector<std::string>;
+  static constexpr std::uint64_t kOwnStopWords = 8, kSynonyms = 256, kTemporary = 512;
+  static constexpr std::uint64_t kText = 1, kNumeric = 2, kGeo = 4, kTag = 8, kVector = 16;
+  static constexpr std::uint64_t kFirstWithIndexAll = 24;
+
+  static std::unexpected<Error> lacks(Bytes what) {
+    return fail(fmt::format("{} not supported", what));
+  }
+
+  // Most strings are saved with the zero byte that ends them.
+  Result<std::string> name_text() {
+    TRY(Bytes text, in_.text());
+    if (text.ends_with('\0')) text.remove_suffix(1);
+    return std::string(text);
+  }
+
+  Result<> read_definition() {
+    TRY(const std::uint64_t flags, in_.number());
+    if ((flags & kSynonyms) != 0) return lacks("synonyms are");
+    if ((flags & kTemporary) != 0) return lacks("TEMPORARY is");
+    Words schema{"SCHEMA"};
+    TRY(const std::uint64_t fields, in_.number());
+    for (std::uint64_t i = 0; i < fields; ++i) TRY_DO(read_field(schema));
+    TRY_DO(read_rule());
+    if ((flags & kOwnStopWords) != 0) TRY_DO(read_list("STOPWORDS"));
+    words_.insert(words_.end(), schema.begin(), schema.end());
+    TRY_DO(in_.number());  // the lifetime of a temporary index
+    return {};
+  }
+
+  Result<> read_field(Words& out) {
+    TRY(const std::string name, name_text());
+    TRY(const std::uint64_t has_path, in_.number());
+    TRY(const std::string path, has_path != 0 ? name_text() : name);
+    out.insert(out.end(), {path, "AS", name});
+    TRY(const std::uint64_t type, in_.number());
+    TRY(const std::uint64_t options, in_.number());
+    TRY_DO(in_.signed_number());  // the position among the sortable fields
+    TRY_DO(read_type(type, out));
+    constexpr std::pair<std::uint64_t, Bytes> kOptions[] = {
+        {2, "NOSTEM"},       {8, "PHONETIC"},       {64, "WITHSUFFIXTRIE"},
+        {256, "INDEXEMPTY"}, {512, "INDEXMISSING"}, {1, "SORTABLE"},
+        {32, "UNF"},         {4, "NOINDEX"}};
+    for (const auto& [bit, option] : kOptions)
+      if ((options & bit) != 0) out.emplace_back(option);
+    return {};
+  }
+
+  Result<> read_type(std::uint64_t type, Words& out) {
+    if (type == kText) {
+      TRY_DO(in_.number());  // the number among the text fields
+      TRY(const double weight, in_.real());
+      out.insert(out.end(), {"TEXT", "WEIGHT", format_double(weight)});
+    } else if (type == kTag) {
+      TRY(const std::uint64_t flags, in_.number());
+      TRY(const std::string separator, name_text());
+      out.emplace_back("TAG");
+      if (!separator.empty()) out.insert(out.end(), {"SEPARATOR", separator});
+      if ((flags & 1) != 0) out.emplace_back("CASESENSITIVE");
+    } else if (type == kNumeric || type == kGeo) {
+      out.emplace_back(type == kGeo ? "GEO" : "NUMERIC");
+    } else {
+      return lacks(type == kVector ? "VECTOR fields are" : "the type of one of its fields is");
+    }
+    return {};
+  }
+
+  Result<> read_rule() {
+    TRY(const std::string type, name_text());
+    words_.insert(words_.end(), {"ON", type});
+    TRY_DO(read_list("PREFIX"));
+    for (const Bytes option : {"FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD"}) {
+      TRY(const std::uint64_t is_given, in_.number());
+      if (is_given == 0) continue;
+      TRY(const std::string value, name_text());
+      // Early versions save this name for every index.
+      if (value != "__payload") words_.insert(words_.end(), {std::string(option), value});
+    }
+    TRY(const double score, in_.real());
+    TRY(const std::uint64_t language, in_.number());
+    constexpr Bytes kLanguages[] = {
+        "english",   "arabic",     "basque",     "catalan", "chinese",    "danish",
+        "dutch",     "finnish",    "french",     "german",  "greek",      "hindi",
+        "hungarian", "italian",    "indonesian", "irish",   "lithuanian", "nepali",
+        "norwegian", "portuguese", "romanian",   "russian", "spanish",    "swedish",
+        "tamil",     "turkish",    "armenian",   "serbian", "yiddish"};
+    if (language >= std::size(kLanguages)) return lacks("its language is");
+    words_.insert(words_.end(),
+                  {"SCORE", format_double(score), "LANGUAGE", std::string(kLanguages[language])});
+    if (encoding_ >= kFirstWithIndexAll) TRY_DO(in_.number());
+    return {};
+  }
+
+  Result<> read_list(Bytes option) {
+    TRY(const std::uint64_t count, in_.number());
+    words_.insert(words_.end(), {std::string(option), std::to_string(count)});
+    for (std::uint64_t i = 0; i < count; ++i) {
+      TRY(std::string word, name_text());
+      words_.push_back(std::move(word));
+    }
+    return {};
+  }
+
+  ModuleReader& in_;
+  const std::uint64_t encoding_;
+  Words words_;
+};
+
+}  // namespace
+
+Result<std::vector<IndexCommand>> read_redis_indexes(ModuleReader& in, std::uint64_t encoding) {
+  std::vector<IndexCommand> commands;
+  TRY(const std::uint64_t count, in.number());
+  if (count != 0 && (encoding < 17 || encoding > 27))
+    return fail(fmt::format("the encoding {} of RediSearch is not supported", encoding));
+  for (std::uint64_t i = 0; i < count; ++i) TRY_DO(RedisIndexReader(in, encoding).read(commands));
+  return commands;
+}
+
+}  // namespace banyan::persist

@@ -1,0 +1,48 @@
+#include "data/persist/saved_indexes.h"
+
+#include "base/number.h"
+#include "data/persist/redis_indexes.h"
+#include "data/persist/valkey_indexes.h"
+
+namespace banyan::persist {
+namespace {
+
+constexpr Bytes kAuxIndexes = "search-indexes-";
+constexpr Bytes kRedisIndexes = "ft_index0", kRedisSpelling = "scdtype00",
+                kValkeyIndexes = "Vk-Search";
+
+Result<std::vector<IndexCommand>> read_operands_of_search(const RdbModuleAux& aux,
+                                                          ModuleReader& in) {
+  TRY_DO(in.number());  // whether the data stand before or after the keys
+  const std::string name = module_name(aux.module_id);
+  if (name == kRedisIndexes) return read_redis_indexes(in, module_version(aux.module_id));
+  if (name == kValkeyIndexes) return read_valkey_indexes(in, module_version(aux.module_id));
+  TRY(const std::uint64_t dictionaries, in.number());
+  if (dictionaries != 0) return fail("the dictionaries of FT.DICTADD are not supported");
+  return {};
+}
+
+}  // namespace
+
+std::string aux_of_indexes(std::uint64_t database) {
+  return std::string(kAuxIndexes) + std::to_string(database);
+}
+
+std::optional<std::uint64_t> database_of_indexes(Bytes aux) {
+  if (!aux.starts_with(kAuxIndexes)) return std::nullopt;
+  return parse_unsigned(aux.substr(kAuxIndexes.size()));
+}
+
+bool is_search_module(Bytes name) {
+  return name == kRedisIndexes || name == kRedisSpelling || name == kValkeyIndexes;
+}
+
+Result<std::vector<IndexCommand>> read_foreign_indexes(const RdbModuleAux& aux) {
+  RdbReader reader(aux.operands);
+  ModuleReader in(reader, {});
+  TRY(std::vector<IndexCommand> commands, read_operands_of_search(aux, in));
+  TRY_DO(in.end());
+  return commands;
+}
+
+}  // namespace banyan::persist

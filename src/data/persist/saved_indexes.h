@@ -1,0 +1,26 @@
+// The definitions of search indexes in RDB files.
+//
+// How it works  Banyan writes the catalog of each database as an auxiliary field, which servers
+//               without search pass over. RediSearch and valkey-search write data of their modules.
+//               These are translated into the commands that would create the same indexes.
+// Threads       None; pure functions.
+// Failure       An error names the index, and the feature that has no such command here.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "data/persist/index_command.h"
+#include "data/persist/rdb_parser.h"
+
+namespace banyan::persist {
+
+std::string aux_of_indexes(std::uint64_t database);
+// Returns nullopt for the name of any other auxiliary field.
+std::optional<std::uint64_t> database_of_indexes(Bytes aux);
+
+bool is_search_module(Bytes name);
+Result<std::vector<IndexCommand>> read_foreign_indexes(const RdbModuleAux& aux);
+
+}  // namespace banyan::persist

@@ -1,0 +1,79 @@
+// The commands that define indexes and aliases. All run alone on the node. Whatever the command
+// was, the log gets the entries of the catalog that it has changed.
+#include "dispatch/handlers.h"
+#include "node/search/commands/handlers.h"
+#include "node/search/search_driver.h"
+
+namespace banyan::node {
+namespace {
+
+// Deletes those keys of the index that are within the scope.
+void purge_index(commands::Call& call, Bytes name, const search::Scope& scope) {
+  search::Indexes& indexes = *node_of(call).search().indexes_of(call.db.number());
+  search::Index& index = *indexes.find(name);
+  std::int64_t work = INT64_MAX;
+  (void)indexes.prepare(index, call.now(), work, true);
+  const search::DocumentTable& documents = index.documents();
+  for (search::DocId doc = 0; doc < documents.end(); ++doc) {
+    if (!documents.is_live(doc) || !documents.at(doc).is_within(scope)) continue;
+    const std::string text(documents.at(doc).key());  // the deletion frees the document
+    const store::Key key = call.db.key(text);
+    if (!call.db.erase(key)) continue;
+    call.db.changed(key, commands::EventKind::generic, "del");
+    call.effects().instead({"DEL", text});
+  }
+}
+
+Result<search::Change> plan_for(commands::Call& call, const search::Catalog& catalog) {
+  if (call.session.kind != commands::SessionKind::normal) {
+    TRY(search::Catalog entries, search::plan_replayed_change(catalog, call.words));
+    return search::Change{std::move(entries)};
+  }
+  TRY(search::Change change, search::plan_change(catalog, call.words, call.now()));
+  TRY_DO(search::check_change(permit_of(call), catalog, change));
+  return change;
+}
+
+}  // namespace
+
+Result<> change_definitions(commands::Call& call) {
+  const bool is_merge = call.spec.name == "ft._merge";
+  if (!is_merge && needs_coordinator(call)) return coordinate(call);
+  Node& node = node_of(call);
+  TRY(const search::Change change, plan_for(call, node.search().catalog_of(call.db.number())));
+  TRY_DO(check_paths(change.entries));
+  call.reply.ok();
+  if (change.entries.is_empty()) return {};
+  if (change.purged)
+    purge_index(call, *change.purged,
+                {.slot_count = search::kClusterSlots, .slots = ~search::Slots()});
+  search::Indexes::Merging how{.now = call.now()};
+  if (is_merge) how.new_names.insert(call.words.begin() + 2, call.words.end());
+  for (const auto& [name, entry] : change.entries.entries())
+    if (!is_merge && call.session.is_client()) how.new_names.insert(name);
+  how.may_skip_scan = !how.new_names.empty() || call.session.kind != commands::SessionKind::normal;
+  node.search().merge(call.db.number(), change.entries, how);
+  // Other sites take only real commands from the log, and all of them are Banyan.
+  call.effects().instead(
+      {call.db.context().site != nullptr ? "FT._MERGE" : "PING", change.entries.encode()});
+  call.effects().changed();
+  return {};
+}
+
+Result<> purge_part(commands::Call& call) {
+  TRY(const search::Scope wanted, search::Scope::decode(call.arg(1)));
+  Node& node = node_of(call);
+  search::Scope scope =
+      answerable(node, wanted, dispatch::dispatcher_of(call).host().host_loop().now());
+  // The new owner of a slot that is leaving could not repeat deletions in other slots.
+  scope.slots &= ~node.shared().routes.map().leaving;
+  const search::Catalog catalog = node.search().catalog_of(call.db.number()).about(call.arg(2));
+  if (const search::Catalog::Named* const index = catalog.find_index(call.arg(2))) {
+    TRY_DO(permit_of(call)(*index->second.definition, true));
+    purge_index(call, index->first, scope);
+  }
+  call.reply.bulk(search::Part{scope.slots, catalog.encode()}.encode());
+  return {};
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,161 @@
+// FT.SEARCH, FT.AGGREGATE and FT.INFO on the keys of this node, for a client or for a coordinator.
+// A query runs its first slice within the command. If that is not enough, its client is blocked,
+// and the other slices run in later turns of the same worker.
+#include "dispatch/handlers.h"
+#include "node/clients/deferred.h"
+#include "node/search/commands/handlers.h"
+#include "node/search/search_driver.h"
+#include "search/matching/execution.h"
+#include "search/requests/replies.h"
+
+namespace banyan::node {
+namespace {
+
+// In a cluster, a node answers alone only while it has all slots.
+search::Scope whole_scope(Node& node) {
+  if (!node.shared().routes.is_on()) return {};
+  return {.slot_count = search::kClusterSlots, .slots = ~search::Slots()};
+}
+
+class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
+ public:
+  // `words` are those of FT.SEARCH or FT.AGGREGATE. With a scope, the reply is a search::Part.
+  LocalQuery(commands::Call& call, std::span<const Bytes> words,
+             const std::optional<search::Scope>& scope)
+      : node_(node_of(call)),
+        loop_(dispatch::dispatcher_of(call).host().host_loop()),
+        database_(call.db.number()),
+        user_(user_name_of(call)),
+        index_(words[1]),
+        is_part_(scope.has_value()),
+        wanted_(scope ? *scope : whole_scope(node_)),
+        began_(loop_.precise_now()),
+        execution_(words, {is_part_, node_.search().query_bytes_max(), permit_of(call)}) {}
+
+  Result<> run(commands::Call& call) {
+    while (!step(call.now())) {
+      if (must_not_wait(call)) continue;
+      TRY(client_, defer_reply(call));
+      schedule();
+      return {};
+    }
+    return write(call.reply);
+  }
+
+ private:
+  // Returns true when the query has ended.
+  bool step(UnixMs now) {
+    if (execution_.needs_keys() && wanted_.slot_count != 0)
+      wanted_now_ = answerable(node_, wanted_, loop_.now());
+    if (execution_.needs_keys() && is_part_)
+      catalog_ = node_.search().catalog_of(database_).about(index_).encode();
+    const Result<bool> is_done =
+        execution_.advance(node_.search().indexes_of(database_), wanted_now_, now);
+    if (!is_done) error_ = is_done.error();
+    if (!is_done || *is_done) return true;
+    const Duration timeout =
+        execution_.request().timeout.value_or(node_.settings().limits.search_timeout);
+    if (timeout == 0us || loop_.precise_now() - began_ < timeout) return false;
+    error_.emplace(Errc::custom, execution_.awaits_scan()
+                                     ? "TRYAGAIN The index is still being built; FT.INFO shows "
+                                       "the progress"
+                                     : "Timeout limit was reached");
+    return true;
+  }
+
+  // A slice keeps all other workers from the keys, so they get as much time between two slices.
+  void schedule() {
+    auto resume = [self = shared_from_this()] { self->resume(); };
+    node_.keyspace().is_threaded() ? void(loop_.call_after(1ms, resume)) : loop_.post(resume);
+  }
+
+  void resume() {
+    Worker& worker = *client_.worker;
+    const Worker::Inside inside(worker);
+    if (!is_there(client_)) return;
+    bool has_ended = true;
+    // A replica that lacks the memory for two copies drops its data before it loads new ones.
+    if (node_.policy().loading) {
+      error_ = Errc::loading;
+    } else {
+      const store::LockSet partitions =
+          execution_.needs_keys() ? node_.keyspace().all_partitions() : store::LockSet();
+      worker.dispatcher().change(partitions, [&] { has_ended = step(loop_.unix_ms()); });
+    }
+    if (!has_ended) return schedule();
+    worker.find(client_.id)->session().shows_data = true;
+    answer_here(client_, [this](resp::ReplyWriter& reply) {
+      if (const Result<> written = write(reply); !written) reply.error(written.error());
+    });
+  }
+
+  Result<> write(resp::ReplyWriter& reply) {
+    if (is_part_) {
+      reply.bulk(search::Part{wanted_now_.slots, catalog_, error_ ? error_->reply_line() : "",
+                              error_ ? search::Found() : execution_.take()}
+                     .encode());
+      return {};
+    }
+    if (error_) return std::unexpected(*error_);
+    if (wanted_now_.slots != wanted_.slots)
+      return fail(Errc::custom, "TRYAGAIN This node does not serve all slots at the moment");
+    return node_.search().cursors().answer(reply, execution_.request(), execution_.take(), user_,
+                                           loop_.now());
+  }
+
+  Node& node_;
+  Loop& loop_;
+  const unsigned database_;
+  const std::string user_, index_;
+  const bool is_part_;
+  const search::Scope wanted_;
+  search::Scope wanted_now_;  // those of the slots that the node had in the last slice
+  std::string catalog_;       // of the last slice
+  const Instant began_;
+  search::Execution execution_;
+  std::optional<Error> error_;
+  DeferredReply client_;
+};
+
+Result<search::Figures> figures_of(commands::Call& call, Bytes name) {
+  search::Indexes* const indexes = node_of(call).search().indexes_of(call.db.number());
+  search::Index* const index = indexes == nullptr ? nullptr : indexes->find(name);
+  if (index == nullptr) return search::unknown_index();
+  TRY_DO(permit_of(call)(index->definition(), false));
+  std::int64_t work = search::kWorkOfSlice;
+  (void)indexes->prepare(*index, call.now(), work);
+  return indexes->figures_of(*index);
+}
+
+}  // namespace
+
+Result<> run_query(commands::Call& call) {
+  if (needs_coordinator(call)) return coordinate(call);
+  return std::make_shared<LocalQuery>(call, call.words, std::nullopt)->run(call);
+}
+
+Result<> run_index_info(commands::Call& call) {
+  if (needs_coordinator(call)) return coordinate(call);
+  TRY(const search::Figures figures, figures_of(call, call.arg(1)));
+  const search::Catalog& catalog = node_of(call).search().catalog_of(call.db.number());
+  search::write_info(call.reply, *catalog.find_index(call.arg(1)), figures);
+  return {};
+}
+
+Result<> run_query_part(commands::Call& call) {
+  TRY(const search::Scope scope, search::Scope::decode(call.arg(1)));
+  if (call.is(2, "FT.SEARCH") || call.is(2, "FT.AGGREGATE"))
+    return std::make_shared<LocalQuery>(call, call.words.subspan(2), scope)->run(call);
+  if (!call.is(2, "FT.INFO")) return fail(Errc::syntax);
+  Node& node = node_of(call);
+  const Instant now = dispatch::dispatcher_of(call).host().host_loop().now();
+  search::Part part{answerable(node, scope, now).slots,
+                    node.search().catalog_of(call.db.number()).about(call.arg(3)).encode()};
+  const Result<search::Figures> figures = figures_of(call, call.arg(3));
+  figures ? part.found.rows.push_back(figures->as_row())
+          : void(part.error = figures.error().reply_line());
+  call.reply.bulk(part.encode());
+  return {};
+}
+
+}  // namespace banyan::node

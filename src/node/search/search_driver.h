@@ -1,0 +1,57 @@
+// SearchDriver: keeps the search indexes of a node up to date, builds new ones in the background,
+// and applies changes of their definitions.
+//
+// Threads   As stated for each member.
+#pragma once
+
+#include "node/clients/worker.h"
+#include "node/node.h"
+#include "node/search/shard_links.h"
+#include "search/index/indexes.h"
+#include "search/requests/cursors.h"
+#include "search/schema/changes.h"
+
+namespace banyan::node {
+
+class SearchDriver {
+ public:
+  explicit SearchDriver(Node& node);
+
+  // Any worker, inside the gate. The result is null if the database has never had an index.
+  search::Indexes* indexes_of(unsigned database) const {
+    return search::Indexes::of(node_.keyspace().database(database));
+  }
+  const search::Catalog& catalog_of(unsigned database) const;
+  // Returns the encoded catalogs that are not empty, by database.
+  std::map<unsigned, std::string> catalogs() const;
+  // The memory that one query may use.
+  std::size_t query_bytes_max() const;
+
+  // These two functions must be called alone on the node. The second is for data that have just
+  // been loaded, whose indexes refuse queries until they are complete.
+  void merge(unsigned database, const search::Catalog& change, const search::Indexes::Merging& how);
+  void adopt(const search::Catalogs& catalogs);
+
+  // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
+  bool on_turn(Worker& worker) {
+    return (has_work_.load() || (worker.number() == 0 && is_scanning_.load())) && do_work(worker);
+  }
+
+  search::Cursors& cursors() { return cursors_; }  // any thread
+  ShardLinks& links() { return links_; }           // the main worker
+
+ private:
+  bool do_work(Worker& worker);
+  void settle(search::Indexes& indexes, UnixMs now);
+  bool scan(search::Indexes& indexes, UnixMs now, std::int64_t& work);
+
+  Node& node_;
+  std::atomic<bool> has_work_ = false, is_scanning_ = false;
+  search::Cursors cursors_;
+  ShardLinks links_;
+};
+
+// Returns an error if an index of the catalog has a path that is not valid.
+Result<> check_paths(const search::Catalog& catalog);
+
+}  // namespace banyan::node

@@ -1,0 +1,57 @@
+#include "node/search/shard_links.h"
+
+namespace banyan::node {
+
+ShardLinks::Link::Link(ShardLinks& of, const Target& to)
+    : owner(of),
+      target(to),
+      connection(of.node_.env().main_loop(), to.address, *this,
+                 {.connect = of.node_.connect_options(of.node_.settings().tls.cluster),
+                  .replies = {.bulk_max = SIZE_MAX / 2}}) {
+  const auto check = [this](resp::Value reply) {
+    if (reply.is_error()) end(std::move(reply));
+  };
+  const config::Replication& login = of.node_.settings().replication;
+  if (!login.primary_password.empty()) {
+    const Bytes user = login.primary_user.empty() ? Bytes("default") : login.primary_user;
+    // A server that needs no password refuses this, and then answers the request anyway.
+    connection.send({"AUTH", user, login.primary_password}, [](const resp::Value&) {});
+  }
+  if (to.database != 0) connection.send({"SELECT", std::to_string(to.database)}, check);
+}
+
+ShardLinks::Link::~Link() { owner.node_.env().main_loop().cancel(timer); }
+
+void ShardLinks::Link::end(Result<resp::Value> outcome) {
+  const Result<resp::Value> kept = std::move(outcome);  // a reference could lie in the connection
+  OnReply tell = std::exchange(on_reply, nullptr);
+  owner.links_.remove_if([this](const Link& each) { return &each == this; });
+  if (tell != nullptr) tell(kept);
+}
+
+void ShardLinks::ask(const Target& target, std::span<const Bytes> words, Duration patience,
+                     OnReply on_reply) {
+  const auto idle = std::ranges::find_if(
+      links_, [&](const Link& each) { return each.on_reply == nullptr && each.target == target; });
+  Link& link = idle != links_.end() ? *idle : links_.emplace_back(*this, target);
+  Loop& loop = node_.env().main_loop();
+  link.on_reply = std::move(on_reply);
+  link.timer = loop.call_after(patience, [&link] { link.end(fail("it does not answer")); });
+  link.connection.send(words, [&link, &loop](resp::Value reply) {
+    // A new connection logs in with the present password.
+    if (reply.is_error()) return link.end(std::move(reply));
+    loop.cancel(std::exchange(link.timer, TimerId::none));
+    link.idle_since = loop.now();
+    std::exchange(link.on_reply, nullptr)(std::move(reply));
+  });
+  link.connection.flush();
+}
+
+void ShardLinks::close_idle(Instant now) {
+  constexpr Duration kIdleMax = 10s;
+  links_.remove_if([&](const Link& each) {
+    return each.on_reply == nullptr && now - each.idle_since > kIdleMax;
+  });
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,251 @@
+#include "search/coordinator/coordinator.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "resp/index_writes.h"
+#include "search/requests/parse_request.h"
+#include "search/requests/replies.h"
+
+namespace banyan::search {
+namespace {
+
+// Even without a timeout, shards that do not answer are not asked for longer than this.
+constexpr Duration kRetriesMax = 30s;
+// A shard has the same timeout, and its own error explains more than ours would.
+constexpr Duration kGrace = 500ms;
+
+// These errors end when a shard has loaded its data, or when a failover is over.
+bool may_pass(Bytes error) {
+  constexpr Bytes kCodes[] = {"LOADING",    "BUSY",     "CLUSTERDOWN", "TRYAGAIN",
+                              "MASTERDOWN", "READONLY", "REDIRECT",    "NOREPLICAS"};
+  return std::ranges::count(kCodes, error.substr(0, error.find(' '))) > 0;
+}
+
+}  // namespace
+
+Result<> check_change(const Permit& permit, const Catalog& catalog, const Change& change) {
+  for (const auto& [name, entry] : change.entries.entries())
+    for (const Catalog::Named* const index :
+         {catalog.find_index(name), change.entries.find_index(name),
+          entry.target ? catalog.find_index(*entry.target) : nullptr})
+      if (index != nullptr) TRY_DO(permit(*index->second.definition, change.purged == name));
+  return {};
+}
+
+Coordinator::Coordinator(Words command, Settings settings, Instant now, UnixMs unix_now)
+    : words_(std::move(command)), settings_(std::move(settings)), unix_now_(unix_now) {
+  const std::vector<Bytes> words = views_of(words_);
+  Duration timeout = settings_.timeout;
+  if (equals_ignoring_case(words[0], "FT._LIST")) {
+    command_ = Command::list;
+  } else if (equals_ignoring_case(words[0], "FT.INFO")) {
+    command_ = Command::info;
+  } else if (resp::index_command_of(words).empty()) {
+    command_ = Command::query;
+    const Result<Request> request = parse_request(words, nullptr);
+    if (!request) error_ = request.error();
+    if (request && request->timeout) timeout = *request->timeout;
+  }
+  if (command_ <= Command::info) begin_gathering();
+  deadline_ = now + (timeout > 0us ? timeout : std::chrono::hours(24 * 365));
+  last_retry_ = std::min(deadline_, now + kRetriesMax);
+}
+
+Duration Coordinator::patience(Instant now) const {
+  return std::max(deadline_ - now, 0us) + kGrace;
+}
+
+void Coordinator::begin_gathering() {
+  phase_ = Phase::gathering;
+  missing_.set();
+  parts_.clear();
+  part_bytes_ = 0;
+}
+
+std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
+  layout_ = std::move(layout);
+  is_round_whole_ = !layout_.shards.empty();
+  if (layout_.shards.empty()) obstacle_ = "no shard is known";
+  if (layout_.slot_count == kCodisSlots) missing_ &= ~Slots() >> (kClusterSlots - kCodisSlots);
+  std::vector<std::string> names;
+  for (const Layout::Shard& shard : layout_.shards) names.push_back(shard.name);
+  if (phase_ == Phase::merging && names != compared_) phase_ = Phase::comparing;
+  if (phase_ == Phase::comparing) {
+    of_shards_.assign(names.size(), {});
+    compared_ = std::move(names);
+  }
+  std::vector<Ask> asks;
+  for (std::size_t i = 0; i < layout_.shards.size(); ++i) {
+    if (phase_ == Phase::comparing) {
+      asks.push_back({i, {"FT._CATALOG"}});
+    } else if (phase_ == Phase::gathering) {
+      if ((layout_.shards[i].slots & missing_).any())
+        asks.push_back({i, ask_for_part(layout_.shards[i])});
+    } else if (const Catalog lacking = catalog_.later_than(of_shards_[i]); !lacking.is_empty()) {
+      Words& words = asks.emplace_back(Ask{i, {"FT._MERGE", lacking.encode()}}).words;
+      if (change_)
+        for (const auto& [name, entry] : change_->entries.entries()) words.push_back(name);
+    }
+  }
+  may_have_changed_ |= change_ && phase_ != Phase::comparing && !asks.empty();
+  return asks;
+}
+
+Words Coordinator::ask_for_part(const Layout::Shard& shard) const {
+  const std::string scope =
+      Scope{layout_.slot_count, layout_.map_version, shard.slots & missing_}.encode();
+  if (change_) return {"FT._PURGE", scope, *change_->purged};
+  Words words{"FT._PART", scope};
+  words.insert(words.end(), words_.begin(), words_.end());
+  return words;
+}
+
+void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) {
+  const std::string& name = layout_.shards.at(shard).name;
+  if (!reply || (reply->is_error() && may_pass(reply->text))) {
+    is_round_whole_ = false;
+    obstacle_ = fmt::format("{}: {}", name, reply ? reply->text : reply.error().describe());
+  } else if (reply->is_error()) {
+    error_.emplace(Errc::custom, fmt::format("{} (from the shard {})", reply->text, name));
+  } else if (const Result<> taken = take(shard, *reply); !taken) {
+    error_ = taken.error();
+  }
+}
+
+Result<> Coordinator::take(std::size_t shard, const resp::Value& reply) {
+  if (phase_ == Phase::merging) return {};
+  if (phase_ == Phase::comparing) {
+    TRY(of_shards_[shard], Catalog::decode(reply.text));
+    return {};
+  }
+  TRY(Part part, Part::decode(reply.text));
+  if (layout_.slot_count != 0) {
+    if (part.slots.none() || (part.slots & ~missing_).any()) return {};
+    missing_ &= ~part.slots;
+  }
+  for (const Row& row : part.found.rows) part_bytes_ += memory_of(row);
+  if (part_bytes_ > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
+  // The order of the parts decides between equal rows, and must not depend on who replied first.
+  const auto order = [&](const Part& each) { return each.slots._Find_first(); };
+  if (layout_.slot_count == 0) part.slots = Slots().set(shard % kClusterSlots);
+  const auto place = std::ranges::upper_bound(parts_, order(part), {}, order);
+  parts_.insert(place, std::move(part));
+  return {};
+}
+
+Coordinator::Next Coordinator::settle(Result<Next> next) {
+  if (next) return *next;
+  error_ = std::move(next).error();
+  return Next::answer;
+}
+
+Coordinator::Next Coordinator::end_round(Instant now) {
+  if (error_) return Next::answer;
+  if (phase_ == Phase::gathering) return settle(end_gathering(now));
+  if (!is_round_whole_) {
+    phase_ = Phase::comparing;
+    return settle(retry(now, "not all shards have the definitions"));
+  }
+  if (phase_ == Phase::comparing) return settle(end_comparing());
+  if (command_ > Command::info && !(change_ && change_->purged)) return Next::answer;
+  begin_gathering();
+  return Next::round;
+}
+
+Result<Coordinator::Next> Coordinator::retry(Instant now, Bytes what) {
+  if (now < last_retry_) return Next::round_after_pause;
+  return fail(Errc::custom, fmt::format("{} {}{}{}", may_have_changed_ ? "UNCERTAIN" : "TRYAGAIN",
+                                        what, obstacle_.empty() ? "" : "; ", obstacle_));
+}
+
+// The keys of an index are deleted while all shards have its definition, and only then is it
+// dropped. A command that fails in between can therefore be repeated.
+Result<Coordinator::Next> Coordinator::end_comparing() {
+  for (const Catalog& theirs : of_shards_) catalog_.merge(theirs);
+  if (command_ == Command::change && !change_) {
+    TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_));
+    TRY_DO(check_change(settings_.permit, catalog_, change));
+    change_ = std::move(change);
+  }
+  if (change_ && !change_->purged) catalog_.merge(change_->entries);
+  phase_ = Phase::merging;
+  return command_ == Command::list ? Next::answer : Next::round;
+}
+
+Result<Coordinator::Next> Coordinator::end_gathering(Instant now) {
+  if (layout_.slot_count == 0 ? !is_round_whole_ : missing_.any()) {
+    const std::string what =
+        layout_.slot_count == 0
+            ? "the answer is incomplete"
+            : fmt::format(
+                  "the answer is incomplete, because {} slots from slot {} on are moving "
+                  "or have no primary",
+                  missing_.count(), missing_._Find_first());
+    // These parts are not limited to slots, so a shard must not contribute twice.
+    if (layout_.slot_count == 0 || command_ == Command::info) begin_gathering();
+    return retry(now, what);
+  }
+  obstacle_.clear();
+  const auto differs = [&](const Part& part) { return part.catalog != parts_[0].catalog; };
+  if (std::ranges::none_of(parts_, differs)) return combine();
+  phase_ = Phase::comparing;
+  if (++comparisons_ == 1) return Next::round;
+  return retry(now, "the shards have different definitions of the index");
+}
+
+Result<Coordinator::Next> Coordinator::combine() {
+  for (const Part& part : parts_)
+    if (!part.error.empty()) return fail(Errc::custom, part.error);
+  if (change_) {
+    change_->purged.reset();
+    phase_ = Phase::comparing;
+    return Next::round;
+  }
+  TRY(catalog_, Catalog::decode(parts_[0].catalog));
+  const Catalog::Named* const index = catalog_.find_index(words_[1]);
+  if (index == nullptr) return no_such_index(words_[0], words_[1]);
+  TRY_DO(settings_.permit(*index->second.definition, false));
+  Found all;
+  for (Part& part : parts_) {
+    all.total += part.found.total;
+    std::ranges::move(part.found.rows, std::back_inserter(all.rows));
+  }
+  parts_.clear();
+  if (command_ == Command::info) {
+    for (const Row& row : all.rows) figures_.add(row);
+    return Next::answer;
+  }
+  TRY(request_, parse_request(views_of(words_), index->second.definition.get()));
+  pipeline_.emplace(request_.stages_of_coordinator(), std::move(all), settings_.bytes_max);
+  return work(deadline_);
+}
+
+Coordinator::Next Coordinator::work(Instant now) {
+  if (now > deadline_) return settle(fail_as_redis("Timeout limit was reached"));
+  std::int64_t work = kWorkOfSlice;
+  const Result<bool> is_done = pipeline_->advance(work);
+  if (!is_done) return settle(std::unexpected(is_done.error()));
+  return *is_done ? Next::answer : Next::work;
+}
+
+void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes user,
+                               Instant now) {
+  if (error_) return reply.error(*error_);
+  switch (command_) {
+    case Command::change:
+      return reply.ok();
+    case Command::list:
+      return write_names(reply, catalog_);
+    case Command::info:
+      return write_info(reply, *catalog_.find_index(words_[1]), figures_);
+    case Command::query:
+      break;
+  }
+  if (const Result<> written = cursors.answer(reply, request_, pipeline_->take(), user, now);
+      !written)
+    reply.error(written.error());
+}
+
+}  // namespace banyan::search

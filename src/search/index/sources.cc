@@ -1,0 +1,189 @@
+#include "search/index/sources.h"
+
+#include <fmt/core.h>
+
+#include "base/number.h"
+#include "commands/collections/geo_cell.h"
+#include "data/documents/spelling.h"
+#include "data/documents/text.h"
+#include "data/json_path/selector.h"
+#include "data/store/key_expiries.h"
+#include "data/values/document_body.h"
+#include "data/values/hash_value.h"
+
+namespace banyan::search {
+namespace {
+
+using JsonKind = documents::Kind;
+
+bool has_expired(const values::HashField& field, UnixMs now) {
+  return field.expiry != kNoExpiry && field.expiry < now;
+}
+
+Result<json_path::Matches> select(const json_path::Path* path, const store::Entry& entry) {
+  if (path == nullptr) return json_path::Matches();
+  return json_path::Selector(values::DocumentBody::of(entry.body())).select(path->segments);
+}
+
+Value value_of_json(documents::Value value) {
+  std::string room;
+  switch (value.kind()) {
+    case JsonKind::null:
+      return Value::null();
+    case JsonKind::boolean:
+      return Value::of_truth(value.boolean());
+    case JsonKind::number:
+      return Value::of_number(value.real());
+    case JsonKind::string:
+      return Value::of_text(std::string(documents::unspell(value.spelling(), room)));
+    case JsonKind::array:
+    case JsonKind::object:
+      break;
+  }
+  return Value::of_text(documents::json_of(value));
+}
+
+Value load_everything(const store::Entry& entry, UnixMs now) {
+  Value list = Value::list();
+  if (entry.type() != values::Type::hash) {
+    list.add_text("$");
+    list.add_text(documents::json_of(values::DocumentBody::of(entry.body())));
+    return list;
+  }
+  values::HashView(entry.body()).for_each([&](const values::HashField& field) {
+    if (has_expired(field, now)) return;
+    list.add_text(field.member);
+    list.add_text(field.value);
+  });
+  return list;
+}
+
+std::optional<double> parse_place(Bytes text) {
+  const std::size_t gap = text.find_first_of(", ", text.find_first_not_of(' '));
+  if (gap == Bytes::npos) return std::nullopt;
+  const std::optional<double> longitude = parse_double(trim(text.substr(0, gap)));
+  const std::optional<double> latitude = parse_double(trim(text.substr(gap + 1)));
+  if (!longitude || !latitude || !collections::geo::is_on_map({*longitude, *latitude}))
+    return std::nullopt;
+  return collections::geo::score_of({*longitude, *latitude});
+}
+
+// These two functions return false if the value does not suit the type.
+bool capture_text(Bytes text, FieldType type, std::string& out) {
+  if (type <= FieldType::tag) return pack_text(out, text), true;
+  const std::optional<double> number =
+      type == FieldType::geo ? parse_place(text) : parse_double(text);
+  if (number) pack_fixed(out, *number);
+  return number.has_value();
+}
+
+bool capture_json(documents::Value value, FieldType type, std::string& out, bool is_element) {
+  std::string room;
+  switch (value.kind()) {
+    case JsonKind::null:
+      return true;
+    case JsonKind::boolean:
+      return type == FieldType::tag && capture_text(value.boolean() ? "true" : "false", type, out);
+    case JsonKind::number:
+      return pack_fixed(out, value.real()), type == FieldType::numeric;
+    case JsonKind::string:
+      return type != FieldType::numeric &&
+             capture_text(documents::unspell(value.spelling(), room), type, out);
+    case JsonKind::object:
+      return false;
+    case JsonKind::array:
+      break;
+  }
+  if (is_element) return false;
+  for (const documents::Item& item : documents::Items(value))
+    if (!capture_json(item.value, type, out, true)) return false;
+  return true;
+}
+
+struct CaptureHead {
+  UnixMs expiry = kNoExpiry;
+  std::uint64_t size : 56 = 0;
+  std::uint64_t is_invalid : 8 = 0;
+};
+
+}  // namespace
+
+Source::Source(Bytes path, bool is_json) : text_(std::make_unique<const std::string>(path)) {
+  if (!is_json || !path.starts_with('$')) return;
+  if (Result<json_path::Path> parsed = json_path::parse_path(*text_)) path_ = *std::move(parsed);
+}
+
+Value Source::load(const Load& how, const store::Entry& entry, UnixMs now) const {
+  if (how.kind == Load::Kind::everything) return load_everything(entry, now);
+  if (how.kind == Load::Kind::key) return Value::of_text(std::string(entry.key()));
+  Value value;
+  if (entry.type() == values::Type::hash) {
+    values::HashRoom room;
+    const auto field = values::HashView(entry.body()).find(*text_, room);
+    if (!field || has_expired(*field, now)) return value;
+    const std::optional<double> number = how.is_number ? parse_double(field->value) : std::nullopt;
+    value = number ? Value::of_number(*number) : Value::of_text(std::string(field->value));
+  } else if (const Result<json_path::Matches> matches = select(path(), entry);
+             matches && !matches->empty()) {
+    documents::Value first = matches->front().value;
+    if (how.is_number && first.is(JsonKind::array) && first.count() > 0)
+      first = documents::item_at(first, 0).value;
+    value = value_of_json(first);
+  }
+  if (how.is_folded) fold_case(value.text);
+  return value;
+}
+
+Result<> check_paths(const Definition& definition) {
+  for (const Field& field : definition.fields)
+    if (definition.is_json && Source(field.path, true).path() == nullptr)
+      return fail_as_redis(
+          fmt::format("Invalid JSONPath '{}' in attribute '{}'", field.path, field.name));
+  return {};
+}
+
+void capture(const Source& source, FieldType type, const store::Entry& entry, std::string& out) {
+  const std::size_t begin = out.size();
+  CaptureHead head;
+  pack_fixed(out, head);
+  bool is_valid = true;
+  if (entry.type() == values::Type::hash) {
+    values::HashRoom room;
+    if (const auto field = values::HashView(entry.body()).find(source.text(), room)) {
+      head.expiry = field->expiry;
+      is_valid = capture_text(field->value, type, out);
+    }
+  } else {
+    const Result<json_path::Matches> matches = select(source.path(), entry);
+    is_valid = matches && std::ranges::all_of(*matches, [&](const json_path::Match& match) {
+                 return capture_json(match.value, type, out, false);
+               });
+  }
+  head.size = (out.size() - begin - sizeof head) & ((std::uint64_t{1} << 56) - 1);
+  head.is_invalid = is_valid ? 0 : 1;
+  store_to(out.data() + begin, head);
+}
+
+Captured read_captured(Unpacker& in, UnixMs as_of) {
+  const auto head = in.fixed<CaptureHead>();
+  const Bytes values = in.rest().substr(0, head.size);
+  in = Unpacker(in.rest().substr(values.size()));
+  if (head.expiry != kNoExpiry && head.expiry < as_of) return {};
+  if (head.is_invalid != 0) return {Captured::State::invalid};
+  return {values.empty() ? Captured::State::missing : Captured::State::present, values};
+}
+
+std::optional<UnixMs> next_field_expiry(const store::Entry& entry, UnixMs as_of) {
+  const UnixMs soonest = values::soonest_field_expiry(entry.type(), entry.body());
+  if (soonest == kNoExpiry) return store::kNever;
+  if (soonest >= as_of) return soonest;
+  std::optional<UnixMs> next;
+  values::HashView(entry.body()).for_each([&](const values::HashField& field) {
+    if (has_expired(field, as_of)) return;
+    next = std::min(next.value_or(store::kNever),
+                    field.expiry == kNoExpiry ? store::kNever : field.expiry);
+  });
+  return next;
+}
+
+}  // namespace banyan::search

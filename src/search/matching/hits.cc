@@ -1,0 +1,129 @@
+#include "search/matching/hits.h"
+
+namespace banyan::search {
+namespace {
+
+constexpr std::int64_t kWorkOfWindow = 40, kWorkOfLoading = 60;
+
+bool needs_scores(const Request& request) {
+  if (!request.is_aggregation)
+    return request.count != 0 && (request.with_scores || !request.sort_by);
+  return std::ranges::count(request.loads, Load::Kind::score, &Load::kind) > 0;
+}
+
+}  // namespace
+
+Loader::Loader(std::vector<Load> loads, bool is_json) : loads_(std::move(loads)) {
+  for (const Load& load : loads_) sources_.emplace_back(load.path, is_json);
+}
+
+void Loader::fill(Row& row, const Indexes& indexes, Bytes key, double score, UnixMs now) const {
+  if (loads_.empty()) return;
+  const store::Entry* const entry = indexes.entry_of(key);
+  CHECK(entry != nullptr);
+  row.reserve(loads_.back().slot + 1);
+  for (std::size_t i = 0; i < loads_.size(); ++i)
+    set_cell(row, loads_[i].slot,
+             loads_[i].kind == Load::Kind::score ? Value::of_number(score)
+                                                 : sources_[i].load(loads_[i], *entry, now));
+}
+
+Hits::Hits(const Indexes& indexes, const Index& index, Query query, const Request& request,
+           Loader loader, std::size_t bytes_max)
+    : indexes_(indexes),
+      index_(index),
+      request_(request),
+      loader_(std::move(loader)),
+      wants_scores_(needs_scores(request)),
+      plan_(index, std::move(query), request.options),
+      bytes_max_(bytes_max) {}
+
+Result<bool> Hits::advance(Watch* changes, UnixMs now, std::int64_t& work) {
+  std::vector<DocId> changed;
+  if (changes != nullptr) {
+    for (const auto& [dictionary, term] : std::exchange(changes->new_terms, {}))
+      plan_.note_new_term(*dictionary, term);
+    changed.swap(changes->documents);
+  }
+  TRY(const bool is_expanded, plan_.expand(work));
+  if (!is_expanded) return false;  // no document has been visited yet
+  if (built_.root == nullptr || !changed.empty()) built_ = plan_.build();
+  revisit(changed, now);
+  // Loading takes much longer than matching, so that a whole window would exceed the slice.
+  const DocId step = std::min(built_.step, loader_.is_empty() ? kWindowSize : kWindowSize / 8);
+  while (bytes_ + hits_.size() * sizeof(Hit) <= bytes_max_) {
+    const DocId first = built_.root->skip(next_);
+    if (first >= index_.documents().end()) return true;
+    if (work <= 0) return false;
+    const DocId base = first - first % kWindowSize;
+    const DocId begin = std::max(next_, first - first % 64);
+    next_ = std::min(begin + step, base + kWindowSize);
+    Window candidates = index_.documents().live_in(base / kWindowSize);
+    candidates.keep_between(begin - base, next_ - base);
+    visit(base, candidates, now, work);
+  }
+  return too_much_memory(bytes_max_);
+}
+
+// This work is not limited, or a query could fall behind the writers for ever. It is less than the
+// writes have cost.
+void Hits::revisit(std::vector<DocId>& changed, UnixMs now) {
+  std::erase_if(changed, [this](DocId doc) { return doc >= next_; });
+  std::ranges::sort(changed);
+  for (auto each = changed.begin(); each != changed.end();) {
+    const DocId window = *each / kWindowSize;
+    Window candidates;
+    for (; each != changed.end() && *each / kWindowSize == window; ++each) {
+      candidates.add(*each % kWindowSize);
+      valid_from_[*each] = hits_.size();
+    }
+    candidates.keep_only(index_.documents().live_in(window));
+    std::int64_t work = 0;
+    visit(window * kWindowSize, candidates, now, work);
+  }
+}
+
+void Hits::visit(DocId base, Window candidates, UnixMs now, std::int64_t& work) {
+  const DocumentTable& documents = index_.documents();
+  work -= kWorkOfWindow;
+  if (candidates.is_empty()) return;
+  Window matches;
+  built_.root->match(base, candidates, matches, work);
+  const bool is_scored = wants_scores_ && built_.has_scores;
+  double scores[kWindowSize];  // only the places of the matches are used
+  if (is_scored) {
+    matches.for_each([&](DocId offset) { scores[offset] = 0; });
+    built_.root->add_scores(matches, 1, scores);
+  }
+  matches.for_each([&](DocId offset) {
+    const DocId doc = base + offset;
+    work -= is_scored ? 3 : 1;
+    if (request_.keys && !request_.keys->contains(documents.at(doc).key())) return;
+    const double score = is_scored ? scores[offset] * documents.scores.get(doc) : 0;
+    hits_.push_back({doc, static_cast<std::uint32_t>(rows_.size()), score});
+    if (loader_.is_empty() || bytes_ > bytes_max_) return;
+    loader_.fill(rows_.emplace_back(), indexes_, documents.at(doc).key(), score, now);
+    const std::size_t bytes = memory_of(rows_.back());
+    bytes_ += bytes;
+    work -= kWorkOfLoading + static_cast<std::int64_t>(bytes / 4);
+  });
+}
+
+std::vector<Hits::Hit>& Hits::finish(const Scope& scope, UnixMs now) {
+  const DocumentTable& documents = index_.documents();
+  if (valid_from_.empty() && documents.expiries.is_unused() && scope.slot_count == 0) return hits_;
+  std::vector<bool> has_changed(valid_from_.empty() ? 0 : next_);
+  for (const auto& [doc, position] : valid_from_) has_changed[doc] = true;
+  std::size_t kept = 0;
+  for (std::size_t i = 0; i < hits_.size(); ++i) {
+    const DocId doc = hits_[i].doc;
+    if (doc < has_changed.size() && has_changed[doc] && i < valid_from_[doc]) continue;
+    if (const UnixMs expiry = documents.expiries.get(doc); expiry != kNoExpiry && expiry < now)
+      continue;
+    if (scope.slot_count == 0 || documents.at(doc).is_within(scope)) hits_[kept++] = hits_[i];
+  }
+  hits_.resize(kept);
+  return hits_;
+}
+
+}  // namespace banyan::search

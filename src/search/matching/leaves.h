@@ -1,0 +1,23 @@
+// The matchers that read an index: words, tags, ranges and circles.
+//
+// Threads   See matcher.h.
+#pragma once
+
+#include "search/index/index.h"
+#include "search/matching/matcher.h"
+#include "search/query/query.h"
+
+namespace banyan::search {
+
+std::unique_ptr<Matcher> match_everything(const Index& index);
+// Tags add nothing to the score.
+std::unique_ptr<Matcher> match_tag(const Postings& postings);
+// `fields` is null for all. The score is that of BM25.
+std::unique_ptr<Matcher> match_word(const Index& index, const Postings& postings,
+                                    std::shared_ptr<const FieldSet> fields);
+// Lists the documents of a range or a radius at once if there are at most `listed_max`, which is
+// then reduced by their number. Otherwise the matcher tests each candidate.
+std::unique_ptr<Matcher> match_numbers(const Index& index, const Query& query,
+                                       std::size_t& listed_max);
+
+}  // namespace banyan::search

@@ -1,0 +1,117 @@
+// The reply of FT.INFO. Some libraries read it by position, so it has the members of RediSearch 2.4
+// in their order, including those for structures that Banyan does not have.
+#include "search/requests/replies.h"
+
+namespace banyan::search {
+namespace {
+
+// Counts the members of a map while they are written.
+class MapWriter {
+ public:
+  explicit MapWriter(resp::ReplyWriter& reply) : reply_(reply), map_(reply.begin_map()) {}
+  ~MapWriter() { reply_.end_map(map_, pairs_); }
+  MapWriter(const MapWriter&) = delete;
+  MapWriter& operator=(const MapWriter&) = delete;
+
+  resp::ReplyWriter& member(Bytes name) {
+    ++pairs_;
+    reply_.simple(name);
+    return reply_;
+  }
+  void count(Bytes name, double value) { member(name).integer(static_cast<std::int64_t>(value)); }
+  void megabytes(Bytes name, double bytes) { member(name).real(bytes / (1 << 20)); }
+  void texts(Bytes name, const Words& all) {
+    member(name).array(all.size());
+    for (const std::string& each : all) reply_.bulk(each);
+  }
+
+ private:
+  resp::ReplyWriter& reply_;
+  const resp::ReplyWriter::Deferred map_;
+  std::size_t pairs_ = 0;
+};
+
+void write_rule(resp::ReplyWriter& reply, const Definition& definition) {
+  MapWriter map(reply);
+  map.member("key_type").simple(definition.is_json ? "JSON" : "HASH");
+  map.texts("prefixes", definition.prefixes);
+  if (!definition.filter.empty()) map.member("filter").bulk(definition.filter);
+  if (definition.language != "english") map.member("default_language").bulk(definition.language);
+  if (!definition.language_field.empty())
+    map.member("language_field").bulk(definition.language_field);
+  map.member("default_score").real(definition.score);
+  if (!definition.score_field.empty()) map.member("score_field").bulk(definition.score_field);
+}
+
+// In RESP2, the flags follow the pairs as single words.
+void write_attribute(resp::ReplyWriter& reply, const Field& field) {
+  const std::vector<Bytes> flags = field.flags();
+  const std::size_t pairs = field.type <= FieldType::tag ? 4 : 3;
+  const bool is_map = reply.protocol() == resp::Protocol::resp3;
+  is_map ? reply.map(pairs + 1) : reply.array(2 * pairs + flags.size());
+  reply.simple("identifier");
+  reply.bulk(field.path);
+  reply.simple("attribute");
+  reply.bulk(field.name);
+  reply.simple("type");
+  reply.simple(name_of(field.type));
+  if (field.type == FieldType::text) {
+    reply.simple("WEIGHT");
+    reply.real(field.weight);
+  } else if (field.type == FieldType::tag) {
+    reply.simple("SEPARATOR");
+    reply.bulk({&field.separator, field.separator == 0 ? 0U : 1U});
+  }
+  if (is_map) {
+    reply.simple("flags");
+    reply.array(flags.size());
+  }
+  for (const Bytes flag : flags) reply.simple(flag);
+}
+
+void write_sizes(MapWriter& map, const Figures& figures) {
+  const auto ratio = [](double a, double b) { return b == 0 ? 0 : a / b; };
+  map.count("num_docs", figures.documents);
+  map.count("max_doc_id", figures.documents);
+  map.count("num_terms", figures.terms);
+  map.count("num_records", figures.records);
+  map.megabytes("inverted_sz_mb", figures.posting_bytes);
+  map.megabytes("vector_index_sz_mb", 0);
+  map.count("total_inverted_index_blocks", 0);
+  map.megabytes("offset_vectors_sz_mb", 0);
+  map.megabytes("doc_table_size_mb", figures.document_bytes);
+  map.megabytes("sortable_values_size_mb", 0);
+  map.megabytes("key_table_size_mb", 0);
+  map.member("records_per_doc_avg").real(ratio(figures.records, figures.documents));
+  map.member("bytes_per_record_avg").real(ratio(figures.posting_bytes, figures.records));
+  map.member("offsets_per_term_avg").real(0);
+  map.member("offset_bits_per_record_avg").real(0);
+}
+
+}  // namespace
+
+void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Figures& figures) {
+  const Definition& definition = *index.second.definition;
+  MapWriter map(reply);
+  map.member("index_name").bulk(index.first);
+  map.texts("index_options", {});
+  write_rule(map.member("index_definition"), definition);
+  map.member("attributes").array(definition.fields.size());
+  for (const Field& field : definition.fields) write_attribute(reply, field);
+  write_sizes(map, figures);
+  map.count("hash_indexing_failures", figures.failures);
+  map.count("indexing", figures.scanned_share < 1 ? 1 : 0);
+  map.member("percent_indexed").real(figures.scanned_share);
+  map.member("gc_stats").map(0);
+  map.member("cursor_stats").map(0);
+  if (definition.stop_words != StopWords::english())
+    map.texts("stopwords_list", definition.stop_words.words());
+  map.megabytes("total_index_memory_sz_mb", figures.posting_bytes + figures.document_bytes);
+  MapWriter errors(map.member("Index Errors"));
+  errors.count("indexing failures", figures.failures);
+  const bool has_failed = !figures.last_error.empty();
+  errors.member("last indexing error").bulk(has_failed ? figures.last_error : "N/A");
+  errors.member("last indexing error key").bulk(has_failed ? figures.last_error_key : "N/A");
+}
+
+}  // namespace banyan::search

@@ -1,0 +1,27 @@
+// The parts of the parser that FT.SEARCH and FT.AGGREGATE share.
+//
+// Threads   None; pure functions.
+#pragma once
+
+#include "search/requests/request.h"
+
+namespace banyan::search {
+
+// Returns an error if the next word is not an option of both commands.
+Result<> parse_shared_option(Request& request, Arguments& arguments);
+
+// A name that is not in the schema is taken for a path.
+Load load_of(Bytes name, const Definition* definition);
+std::unexpected<Error> unknown_property(Bytes name);
+inline Bytes without_at_sign(Bytes name) { return name.substr(name.starts_with('@') ? 1 : 0); }
+
+struct NamedPath {
+  Bytes path, name;
+};
+// Reads the counted list of RETURN or LOAD, in which AS can rename each path.
+Result<std::vector<NamedPath>> parse_named_paths(Arguments& arguments);
+
+Result<> parse_search(Request& request, Arguments& arguments, const Definition* definition);
+Result<> parse_aggregation(Request& request, Arguments& arguments, const Definition* definition);
+
+}  // namespace banyan::search

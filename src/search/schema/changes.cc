@@ -1,0 +1,144 @@
+#include "search/schema/changes.h"
+
+#include <fmt/core.h>
+
+#include "resp/index_writes.h"
+
+namespace banyan::search {
+namespace {
+
+class ChangePlanner {
+ public:
+  ChangePlanner(const Catalog& catalog, std::span<const Bytes> words, UnixMs now, bool is_replayed)
+      : catalog_(catalog),
+        command_(resp::index_command_of(words)),
+        arguments_(words.subspan(1)),
+        now_(now),
+        is_replayed_(is_replayed) {}
+
+  Result<Change> plan() {
+    TRY(name_, arguments_.text());
+    TRY_DO(dispatch());
+    return std::move(change_);
+  }
+
+ private:
+  Result<> dispatch() {
+    if (command_ == "ft._merge") {
+      TRY(const Catalog entries, Catalog::decode(name_));
+      change_.entries = entries.later_than(catalog_);
+      return {};
+    }
+    if (command_ == "ft.create") return create();
+    if (command_ == "ft.aliasdel") return delete_alias();
+    if (command_ == "ft.aliasadd" || command_ == "ft.aliasupdate") return point_alias();
+    const Catalog::Named* const index = catalog_.find_index(name_);
+    if (index == nullptr) return conflict(unknown_index());
+    return command_ == "ft.alter" ? alter(*index) : drop(*index);
+  }
+
+  Result<> conflict(std::unexpected<Error> error) const {
+    return is_replayed_ ? Result<>() : std::move(error);
+  }
+  const Catalog::Entry& present() const {
+    static const Catalog::Entry none;
+    const auto found = catalog_.entries().find(name_);
+    return found == catalog_.entries().end() ? none : found->second;
+  }
+  Result<> check_room() const {
+    const auto is_used = [](const Catalog::Named& each) { return !each.second.is_dropped(); };
+    if (is_replayed_ ||
+        std::cmp_less(std::ranges::count_if(catalog_.entries(), is_used), kNamesMax))
+      return {};
+    return fail(fmt::format("a database may have at most {} indexes and aliases", kNamesMax));
+  }
+
+  Result<> create() {
+    if (!present().is_dropped()) return conflict(fail_as_redis("Index already exists"));
+    TRY_DO(check_room());
+    TRY(Definition definition, parse_definition(arguments_, is_replayed_));
+    change_.entries.define(catalog_, name_, std::move(definition), now_);
+    return {};
+  }
+
+  Result<> alter(const Catalog::Named& index) {
+    if (arguments_.take("SKIPINITIALSCAN")) return unsupported("SKIPINITIALSCAN in FT.ALTER");
+    if (!arguments_.take("SCHEMA") || !arguments_.take("ADD"))
+      return fail("FT.ALTER needs SCHEMA ADD, followed by fields");
+    Definition definition = *index.second.definition;
+    Definition added{.is_json = definition.is_json};
+    TRY_DO(add_fields(added, arguments_));
+    for (const Field& field : added.fields) {
+      if (definition.find(field.name) != nullptr)
+        return conflict(fail_as_redis(fmt::format("Duplicate field in schema - {}", field.name)));
+      definition.fields.push_back(field);
+    }
+    if (definition.fields.size() > kFieldsMax)
+      return fail(fmt::format("an index may have at most {} fields", kFieldsMax));
+    change_.entries.define(catalog_, index.first, std::move(definition), 0);
+    return {};
+  }
+
+  // The older FT.DROP deletes the keys unless it is told not to. Libraries send an empty word in
+  // the place of an option.
+  Result<> drop(const Catalog::Named& index) {
+    bool purges = command_ == "ft.drop";
+    if (const auto option = arguments_.take_any({"DD", "KEEPDOCS", "_FORCEKEEPDOCS", ""}))
+      purges = *option == "DD" || (purges && option->empty());
+    if (!arguments_.is_at_end()) return arguments_.unknown();
+    if (purges) change_.purged = index.first;
+    change_.entries.drop(catalog_, index.first);
+    for (const auto& [name, entry] : catalog_.entries())
+      if (entry.target == index.first) change_.entries.drop(catalog_, name);
+    return {};
+  }
+
+  Result<> point_alias() {
+    TRY(const Bytes target, arguments_.text());
+    const Catalog::Named* const index = catalog_.find_index(target);
+    if (index == nullptr || index->first != target)
+      return conflict(fail_as_redis("Unknown index name (or name is an alias itself)"));
+    if (present().definition != nullptr)
+      return conflict(fail_as_redis("Alias conflicts with an existing index name"));
+    if (present().target && command_ == "ft.aliasadd")
+      return conflict(fail_as_redis("Alias already exists"));
+    if (!present().target) TRY_DO(check_room());
+    change_.entries.point(catalog_, name_, target, now_);
+    return {};
+  }
+
+  Result<> delete_alias() {
+    if (!present().target) return conflict(fail_as_redis("Alias does not exist"));
+    change_.entries.drop(catalog_, name_);
+    return {};
+  }
+
+  const Catalog& catalog_;
+  const Bytes command_;
+  Arguments arguments_;
+  const UnixMs now_;
+  const bool is_replayed_;
+  Bytes name_;
+  Change change_;
+};
+
+}  // namespace
+
+Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now) {
+  return ChangePlanner(catalog, words, now, false).plan();
+}
+
+// The time is left out of the versions, so that all who replay the command get the same entries.
+Result<Catalog> plan_replayed_change(const Catalog& catalog, std::span<const Bytes> words) {
+  TRY(Change change, ChangePlanner(catalog, words, 0, true).plan());
+  return std::move(change.entries);
+}
+
+Result<> Catalogs::replay(std::uint64_t database, std::span<const Bytes> words) {
+  Catalog& catalog = by_database[database];
+  TRY(const Catalog change, plan_replayed_change(catalog, words));
+  catalog.merge(change);
+  return {};
+}
+
+}  // namespace banyan::search

@@ -1,0 +1,33 @@
+// Computes what the commands that define indexes and aliases do to a catalog. A server, a
+// coordinator, and the programs that read files and streams all use these functions.
+//
+// Threads   None; pure functions.
+// Failure   The errors have the texts of RediSearch 2.10, which libraries test for.
+#pragma once
+
+#include "search/schema/catalog.h"
+
+namespace banyan::search {
+
+struct Change {
+  Catalog entries = {};
+  // The index whose keys must be deleted before the change is merged.
+  std::optional<std::string> purged = {};
+};
+
+// `words` are a command for which resp::index_command_of() has a name.
+Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now);
+// The same for a command in a file or a stream. One that has no effect here is not an error, and
+// the deletions of keys are commands of their own.
+Result<Catalog> plan_replayed_change(const Catalog& catalog, std::span<const Bytes> words);
+
+// The catalogs of all databases, for programs that have no indexes.
+class Catalogs {
+ public:
+  Result<> replay(std::uint64_t database, std::span<const Bytes> words);
+  std::map<std::uint64_t, Catalog> by_database;
+};
+
+inline std::unexpected<Error> unknown_index() { return fail_as_redis("Unknown index name"); }
+
+}  // namespace banyan::search

@@ -1,0 +1,151 @@
+#include "search/text/words.h"
+
+#include <utf8proc.h>
+
+#include <algorithm>
+
+namespace banyan::search {
+namespace {
+
+bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xc0) == 0x80; }
+
+// Requires: the text is not empty.
+Bytes first_character(Bytes text) {
+  std::size_t size = 1;
+  while (size < text.size() && is_continuation(text[size])) ++size;
+  return text.substr(0, size);
+}
+
+std::string map_characters(Bytes text, utf8proc_int32_t (*map)(utf8proc_int32_t)) {
+  std::string out;
+  while (!text.empty()) {
+    utf8proc_int32_t character = 0;
+    const utf8proc_ssize_t size =
+        utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                         static_cast<utf8proc_ssize_t>(text.size()), &character);
+    if (size <= 0) {
+      out += text.front();
+      text.remove_prefix(1);
+      continue;
+    }
+    utf8proc_uint8_t encoded[4];
+    const utf8proc_ssize_t written = utf8proc_encode_char(map(character), encoded);
+    out.append(reinterpret_cast<const char*>(encoded), static_cast<std::size_t>(written));
+    text.remove_prefix(static_cast<std::size_t>(size));
+  }
+  return out;
+}
+
+}  // namespace
+
+void fold_case(std::string& text) {
+  unsigned all_bits = 0;
+  for (char& c : text) {
+    all_bits |= static_cast<unsigned char>(c);
+    c = to_lower(c);
+  }
+  if (all_bits >= 128) text = map_characters(text, utf8proc_tolower);
+}
+
+std::string folded(Bytes text) {
+  std::string out(text);
+  fold_case(out);
+  return out;
+}
+
+std::string in_upper_case(Bytes text) { return map_characters(text, utf8proc_toupper); }
+
+std::string unescaped(Bytes text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const bool quotes = text[i] == '\\' && i + 1 < text.size() &&
+                        (!is_word_byte(text[i + 1]) || text[i + 1] == '_');
+    out += text[quotes ? ++i : i];
+  }
+  return out;
+}
+
+bool take_word(Bytes& text, std::string& word) {
+  word.clear();
+  std::size_t at = 0;
+  while (at < text.size()) {
+    const std::size_t begin = at;
+    while (at < text.size() && is_word_byte(text[at])) ++at;
+    word.append(text.substr(begin, at - begin));
+    if (at + 1 < text.size() && text[at] == '\\') {
+      word += text[++at];
+    } else if (!word.empty()) {
+      break;
+    }
+    at = std::min(at + 1, text.size());
+  }
+  text.remove_prefix(at);
+  fold_case(word);
+  return !word.empty();
+}
+
+StopWords StopWords::english() {
+  static const StopWords words(
+      {"a",   "an",    "and",  "are",   "as",    "at",   "be",   "but", "by",  "for",  "if",
+       "in",  "into",  "is",   "it",    "no",    "not",  "of",   "on",  "or",  "such", "that",
+       "the", "their", "then", "there", "these", "they", "this", "to",  "was", "will", "with"});
+  return words;
+}
+
+StopWords::StopWords(const std::vector<std::string>& words) {
+  for (const std::string& word : words) {
+    words_.push_back(folded(word));
+    longest_ = std::max(longest_, words_.back().size());
+  }
+  std::ranges::sort(words_);
+  words_.erase(std::unique(words_.begin(), words_.end()), words_.end());
+}
+
+bool StopWords::contains(Bytes folded_word) const {
+  return folded_word.size() <= longest_ &&
+         std::binary_search(words_.begin(), words_.end(), folded_word, std::less<>());
+}
+
+std::size_t count_characters(Bytes text) {
+  return text.size() - static_cast<std::size_t>(std::ranges::count_if(text, is_continuation));
+}
+
+// With at most three edits, trying each kind of edit is faster than filling a table.
+bool is_within_edits(Bytes a, Bytes b, unsigned edits) {
+  while (!a.empty() && !b.empty() && first_character(a) == first_character(b)) {
+    const std::size_t size = first_character(a).size();
+    a.remove_prefix(size);
+    b.remove_prefix(size);
+  }
+  if (a.empty() || b.empty()) return count_characters(a) + count_characters(b) <= edits;
+  if (edits == 0) return false;
+  const Bytes rest_of_a = a.substr(first_character(a).size());
+  const Bytes rest_of_b = b.substr(first_character(b).size());
+  return is_within_edits(rest_of_a, rest_of_b, edits - 1) ||
+         is_within_edits(rest_of_a, b, edits - 1) || is_within_edits(a, rest_of_b, edits - 1);
+}
+
+bool matches_wildcard(Bytes pattern, Bytes word) {
+  std::size_t p = 0, w = 0, after_star = Bytes::npos, star_took = 0;
+  while (w < word.size()) {
+    const bool is_quoted = p + 1 < pattern.size() && pattern[p] == '\\';
+    if (p < pattern.size() && pattern[p] == '*') {
+      after_star = ++p;
+      star_took = w;
+    } else if (p < pattern.size() && pattern[p] == '?') {
+      ++p;
+      w += first_character(word.substr(w)).size();
+    } else if (p < pattern.size() && pattern[is_quoted ? p + 1 : p] == word[w]) {
+      p += is_quoted ? 2 : 1;
+      ++w;
+    } else if (after_star != Bytes::npos) {
+      p = after_star;
+      w = star_took += first_character(word.substr(star_took)).size();
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('*', p) == Bytes::npos;
+}
+
+}  // namespace banyan::search
