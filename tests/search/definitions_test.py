@@ -1,0 +1,106 @@
+"""The definitions of indexes in backups, on active sites, and in what Redis and Valkey write."""
+import struct
+
+from backup.ledger import url
+from backup.log_test import QUICK
+from lib import peers
+from lib.backup import Destination, Recorder
+from lib.cluster import make_cluster
+from lib.nodes import Node, Nodes
+from lib.resp import encode
+from lib.search import CREATE, fill, found, item, wait_built
+from lib.sites import Sites
+from lib.wait import wait_until
+from relay.shards_test import PATIENT
+from replication.foreign_json_test import follow
+from storage.rdb_file_test import module, stopped, write_file
+
+
+def test_a_backup_restores_the_indexes_of_its_base_and_its_log(nodes: Nodes):
+    source, destination = peers.start(nodes, "banyan"), Destination(nodes)
+    source.call(*CREATE)
+    fill(source, 20)
+    recorder = Recorder(destination, url(source), *QUICK)
+    recorder.wait_stored()
+    source.call("FT.ALIASADD", "later", "items")
+    source.call(*item(20))
+    recorder.wait_stored()
+    assert recorder.stop() == 0
+    primaries, _ = make_cluster(nodes, 2, 0, **PATIENT)
+    destination.succeed("restore", "--into", url(primaries[0]))
+    for node in (destination.restored(), *primaries):
+        assert found(node) == list(range(21))
+        assert node.call("FT.SEARCH", "later", "word20", "NOCONTENT") == [1, b"item:20"]
+
+
+def test_sites_agree_on_definitions_and_find_merged_keys(nodes: Nodes):
+    for settings in ({}, {"active_backlog_size": "16kb", "active_backlog_disk_size": 0}):
+        nodes.folder = nodes.folder / "next"
+        sites = Sites(nodes, **settings)
+        ams, fra = sites.nodes
+        sites.cut()
+        ams.call(*CREATE)
+        ams.call("FT.CREATE", "both", "SCHEMA", "a", "TAG")
+        fra.call("FT.CREATE", "both", "SCHEMA", "b", "TAG")
+        ams.call("HSET", "item:0", "kind", "k0")
+        fra.call("HSET", "item:0", "number", 7)
+        for _ in range(3):
+            ams.call("SET", "filler", "x" * 40_000)
+        if settings:
+            wait_until(lambda: "a full copy will be needed" in ams.log(), "it overflows", 30)
+        sites.mend()
+        sites.wait_equal()
+        assert ams.call("FT._CATALOG") == fra.call("FT._CATALOG")
+        for node in sites.nodes:
+            assert node.call("FT.SEARCH", "items", "@kind:{k0} @number:[7 7]")[0] == 1
+        fra.call("FT.DROPINDEX", "items")
+        sites.wait_equal()
+        assert len(ams.call("FT._LIST")) == 1
+
+
+def test_the_stream_of_redis_defines_indexes(nodes: Nodes):
+    replica = nodes.banyan(threads=2)
+    stream = (encode(*item(1)) + 2 * encode("_FT._CREATEIFNX", *CREATE[1:]) +
+              encode("_FT._DROPINDEXIFX", "unknown", "_FORCEKEEPDOCS") + encode(*item(2)))
+    assert follow(replica, "redis", stream) == ""
+    wait_built(replica)
+    assert found(replica) == [1, 2]
+
+
+def operands(*values: int | float | bytes) -> bytes:
+    """Encodes the data of a module, and their end."""
+    def length(number: int) -> bytes:
+        return b"\x81" + number.to_bytes(8, "big")
+    return b"".join(b"\x05" + length(len(value)) + value if isinstance(value, bytes) else
+                    b"\x04" + struct.pack("<d", value) if isinstance(value, float) else
+                    b"\x02" + length(value) for value in values) + b"\x00"
+
+
+def check_file(node: Node, items: bytes) -> None:
+    write_file(node, items)
+    node.start().call("HSET", "item:1", "kind", "a;b")
+    node.call("HSET", "other:2", "kind", "b")
+    assert node.call("FT.SEARCH", "items", "@kind:{b}", "NOCONTENT") == [1, b"item:1"]
+
+
+def test_the_snapshot_of_redis_defines_indexes(nodes: Nodes):
+    def file_with(field_type: int) -> bytes:
+        field = (b"kind\0", 0, field_type, 0, 0, 0, b";")
+        rule = (b"HASH\0", 1, b"item:\0", 0, 0, 0, 0, 1.0, 0, 0)
+        return (b"\xf7" + module("ft_index0")[:-1] + bytes([25]) + b"\x02\x01" +
+                operands(1, b"items\0", 0, 1, *field, *rule, 0, 0))
+
+    node = stopped(nodes)
+    write_file(node, file_with(16))
+    assert "VECTOR" in "".join(node.start_in_vain())
+    check_file(node, file_with(8))
+
+
+def test_the_snapshot_of_valkey_defines_indexes(nodes: Nodes):
+    def part(number: int, content: bytes) -> bytes:
+        return bytes([number * 8 + 2, len(content)]) + content
+
+    field = part(1, b"kind") + part(2, b"kind") + part(3, part(3, part(1, b";")))
+    index = part(1, b"items") + part(2, b"item:") + part(6, field)
+    check_file(stopped(nodes),
+               b"\xf7" + module("Vk-Search") + b"\x02\x02" + operands(0, 1, part(3, index)))
