@@ -18,7 +18,7 @@ PACKAGES = {
     "cross-compiler": ["gxx_impl_linux-aarch64=15", "fmt=12"],
     "newest": ["gxx=16", "clangxx=23", "cmake", "fmt", "lua=5.1", "yaml-cpp", "openssl", "libcurl",
                "nlohmann_json", "librdkafka", "zstd", "xxhash", "liblzf", "jemalloc", "gtest",
-               "gmock", "pugixml", "lz4-c", "simdjson", "re2"],
+               "gmock", "pugixml", "lz4-c", "simdjson", "re2", "libutf8proc"],
 }
 ON_DEMAND = {"newest", "minio", "rclone"}  # ./dev setup leaves them to the long runs that use them
 

@@ -1,7 +1,9 @@
 """The parts of ./dev test --all that make whole builds for ARM and with the newest compilers."""
+import shutil
 import tempfile
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 
 from . import arm, graph, parts, peers
 from .common import BUILD, CPUS, Tally, run, verdict
@@ -25,14 +27,18 @@ def arm_twin_jobs(size: Size, needs: Builds) -> list[Job]:
 
 
 def build_plainly(name: str, compiler: str) -> Tally:
-    """The steps of docs/start/platforms.md, with CMake and all libraries from conda-forge too."""
+    """The steps of docs/start/platforms.md, with CMake and the libraries from conda-forge too.
+    It lacks libstemmer, so that is the system's, without the system's other headers."""
     if not peers.provide("newest"):
         return Tally(skipped=1, remarks=[peers.how_to_get("newest")])
     tools, folder = peers.prefix("newest") / "bin", BUILD / name
+    (folder / "stemmer").mkdir(parents=True, exist_ok=True)
+    for file in (Path("/usr/include/libstemmer.h"), *Path("/usr/lib").glob("*/libstemmer.a")):
+        shutil.copy(file, folder / "stemmer")
     with tempfile.TemporaryDirectory() as prefix:
         steps: list[list[object]] = [
             [tools / "cmake", "-B", folder, f"-DCMAKE_CXX_COMPILER={tools / compiler}",
-             f"-DCMAKE_PREFIX_PATH={tools.parent}"],
+             f"-DCMAKE_PREFIX_PATH={tools.parent};{folder / 'stemmer'}"],
             [tools / "cmake", "--build", folder, "-j", CPUS],
             [tools / "ctest", "--test-dir", folder, "-j", CPUS, "--output-on-failure"],
             [tools / "cmake", "--install", folder, "--prefix", prefix],
