@@ -88,7 +88,7 @@ def test_answers_are_complete_through_a_failover(nodes: Nodes):
 
 def test_the_proxy_asks_each_server_of_a_ring(nodes: Nodes):
     servers = [nodes.banyan() for _ in range(3)]
-    proxy = start_proxy(nodes, "--ring", "rendezvous", *map(url_of, servers))
+    proxy = start_proxy(nodes, *map(url_of, servers), "--ring", "rendezvous")
     proxy.call(*CREATE)
     fill(proxy, COUNT)
     assert all(0 < len(found(server)) < COUNT for server in servers)
