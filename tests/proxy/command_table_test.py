@@ -24,6 +24,7 @@ CALL = "return redis.pcall(unpack(ARGV))"
 REFUSALS = {
     "CROSSSLOT": "cause `CROSSSLOT`",
     "concerns all servers": "commands for all servers cannot be part of a transaction",
+    "concerns all shards": "cannot search a cluster",
     "cannot be part of a transaction through": "are not allowed in a transaction",
     "a position applies to one group": "CLIENT POSITION and READ-AFTER are errors",
     "non local key|hash to the same slot":

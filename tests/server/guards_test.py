@@ -20,6 +20,11 @@ NOT_TRIED = ("acl", "client", "config", "debug", "failover", "monitor", "psync",
 # As in Redis, these need no permission for keys.
 WITHOUT_KEYS = ("flushall", "flushdb", "swapdb", "function")
 ATTEMPTS_FOR_WRITES = 1500
+# The table does not describe the arguments of these closely enough to derive an example.
+INDEX_CHANGES = {words[0].decode(): words for words in map(bytes.split, (
+    b"ft.create new SCHEMA a TAG", b"ft.alter index SCHEMA ADD b TAG", b"ft.drop index",
+    b"ft.dropindex index DD", b"ft.aliasadd new index", b"ft.aliasupdate new index",
+    b"ft.aliasdel alias", b"ft._merge indexes-1:\x05index" + b"\xff" * 8 + b"\x01\x00"))}
 
 
 class Subject:
@@ -27,14 +32,23 @@ class Subject:
         self.node, self.client = node, node.client()
 
     def state(self) -> list:
-        return self.client.pipeline([("DEBUG", "DIGEST"), ("FUNCTION", "LIST", "WITHCODE")])
+        return self.client.pipeline([("DEBUG", "DIGEST"), ("FUNCTION", "LIST", "WITHCODE"),
+                                     ("FT._CATALOG",)])
+
+    def fill(self, command: Command) -> None:
+        fill(self.client, command)
+        if command.group == "search":
+            self.client.call("FT.CREATE", "index", "SCHEMA", "a", "TAG")
+            self.client.call("FT.ALIASADD", "alias", "index")
 
     def find_change(self, command: Command) -> list[bytes] | None:
         """Returns an example of the command that changes data."""
-        fill(self.client, command)
+        self.fill(command)
         examples = Examples(command, payload=self.client.call("DUMP", TAG + b"string0"))
         tried = list(examples.with_each_option(10, 2))
-        if "write" in command.flags:
+        if command.name in INDEX_CHANGES:
+            tried.insert(0, INDEX_CHANGES[command.name])
+        elif "write" in command.flags:
             tried += [examples.one() for _ in range(ATTEMPTS_FOR_WRITES)]
         before = self.state()
         for words in tried:
@@ -85,6 +99,8 @@ class Subject:
             guards |= {
                 "a user who only reads keys": lambda words: self.as_user(words, "%R~*", "+@all"),
                 "a user with other keys": lambda words: self.as_user(words, "~other:*", "+@all")}
+        if command.group == "search" and not command.name.startswith("ft.drop"):
+            del guards["a user who only reads keys"]  # it may define indexes of these keys
         if not is_cluster:
             guards["a replica"] = self.as_replica
         return guards
@@ -102,7 +118,7 @@ def check_guards(node: Node, is_cluster: bool) -> list[str]:
             unproven += [command.name] * ("write" in command.flags)
             continue
         for name, guard in subject.guards(command, is_cluster).items():
-            fill(subject.client, command)
+            subject.fill(command)
             before = subject.state()
             guard(words)
             if subject.state() != before:
