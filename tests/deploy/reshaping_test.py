@@ -25,6 +25,11 @@ def count_keys(shop: Shop):
     return sum(shop.call(unit, "DBSIZE") for unit in primaries(shop))
 
 
+def counted_memory(shop: Shop, unit):
+    figures = shop.call(unit, "INFO")
+    return int(figures["used_memory"]) - int(figures["mem_not_counted_for_evict"])
+
+
 def tags_of(shop: Shop, unit):
     """Hash tags of different slots that this primary owns, in the order of the slots."""
     port = int(unit.name.partition("@")[2])
@@ -77,6 +82,7 @@ def test_shrinking_measures_the_slots_that_move(nodes: Nodes):
         tags = tags_of(shop, last)
         # The samples of this slot are unlikely to include its large key.
         fill(shop, last, [f"{tags[0]}{number}" for number in range(500)], 10)
+        without_large = counted_memory(shop, last)
         fill(shop, last, [f"{tags[0]}large"], 10_000_000)
         before = count_keys(shop)
         shop.edit(shards=3).install()
@@ -85,6 +91,7 @@ def test_shrinking_measures_the_slots_that_move(nodes: Nodes):
         assert count_keys(shop) == before and len(primaries(shop)) == 4
         # All the data of the last shard would still be too much for any one of the others.
         shop.call(last, "DEL", f"{tags[0]}large")
+        wait_until(lambda: counted_memory(shop, last) < without_large + 3_000_000, "it is freed")
         assert "No key was evicted." in shop.apply()
         wait_until(lambda: len(shop.servers()) == 3, "the last shard has ended")
         assert count_keys(shop) == before - 1
