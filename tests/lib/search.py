@@ -1,5 +1,6 @@
 """One index of numbered items, and the checks that its answers are complete."""
 import threading
+from typing import Any
 
 from .nodes import Node
 from .resp import ReplyError
@@ -32,7 +33,7 @@ def found(node: Node) -> list[int]:
     return numbers_in(node.call(*ALL))
 
 
-def index_info(node: Node, name: str = "items") -> dict[str, object]:
+def index_info(node: Node, name: str = "items") -> dict[str, Any]:
     reply = node.call("FT.INFO", name)
     return {key.decode() if isinstance(key, bytes) else key: value
             for key, value in zip(reply[::2], reply[1::2])}
@@ -48,7 +49,8 @@ class Searching:
 
     def __init__(self, count: int, *nodes: Node):
         self.wanted, self.nodes = list(range(count)), nodes
-        self.answers, self.wrong, self.is_over = 0, [], False
+        self.answers, self.is_over = 0, False
+        self.wrong: list[tuple[str, int, int]] = []
         self.thread = threading.Thread(target=self.run, daemon=True)
 
     def run(self) -> None:
