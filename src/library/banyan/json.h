@@ -5,6 +5,9 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include <banyan/reply.h>
 

@@ -6,6 +6,7 @@
 // Failure      An option that Banyan lacks is refused by its name.
 #pragma once
 
+#include <chrono>
 #include <set>
 
 #include "search/rows/pipeline.h"
