@@ -1,5 +1,6 @@
 // What concurrent writes make of a JSON document, what they report, and what they send.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "protocols/active/document_edit.h"

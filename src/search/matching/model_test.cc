@@ -1,6 +1,7 @@
 // Random queries give the same keys as a scan of plain records, while random commands change the
 // keys, also between the slices of a query.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "base/seeds_for_test.h"
