@@ -122,7 +122,7 @@ target_link_libraries(banyan_dashboard_store PUBLIC OpenSSL::Crypto)
 banyan_folder(programs/dashboard/slots AS dashboard_slots dashboard_store dashboard changes client resp base)
 banyan_folder(programs/dashboard/alerts AS dashboard_alerts dashboard_store dashboard json base)
 banyan_folder(programs/dashboard AS dashboard_program
-  dashboard_alerts dashboard_slots dashboard_store dashboard proxy_settings users client http curl net os options base)
+  dashboard_alerts dashboard_slots dashboard_store dashboard search proxy_settings users client http curl net os options base)
 include(cmake/page.cmake)
 banyan_folder(programs/check changes persist store values encodings log resp config os options base)
 banyan_folder(programs/relay changes client http net os options base)

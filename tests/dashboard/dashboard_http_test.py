@@ -24,7 +24,8 @@ def get(page: Dashboard, path: str, **headers: str) -> tuple[http.client.HTTPRes
 
 def test_each_view_finds_its_files_below_a_prefix(nodes: Nodes):
     page = start_dashboard(nodes, url_of(nodes.banyan()))
-    for view in ("/", "/latency", "/backups", "/deployment", "/nodes/10.0.0.1:6379", "/nodes/a/b"):
+    for view in ("/", "/latency", "/indexes", "/backups", "/deployment", "/nodes/10.0.0.1:6379",
+                 "/nodes/a/b"):
         response, body = get(page, view)
         assert "base-uri 'self'" in response.headers["Content-Security-Policy"]
         base, *files = re.findall(r'(?:href|src)="([^":]*)"', body.decode())

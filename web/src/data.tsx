@@ -8,6 +8,7 @@ import { KeyTree } from "./key_tree";
 import type { Order, Tree } from "./key_tree";
 import { Action, Locked, Session } from "./operation";
 import { Empty, Loading } from "./parts";
+import { href, query } from "./route";
 import { Search } from "./search";
 import * as text from "./text";
 import { shownBytes } from "./text";
@@ -36,11 +37,19 @@ function placeInUrl(): Place {
   return { db: digits ? Number(digits) : undefined, key };
 }
 
-function goTo({ db, key }: Place): void {
+function hashOf({ db, key }: Place): string {
   const name =
     key === null ? "" : typeof key === "string" ? `=${encodeURIComponent(key)}` : `x${key.hex}`;
-  location.hash = `${db ?? ""}${name}`;
+  return `${db ?? ""}${name}`;
 }
+
+function goTo(place: Place): void {
+  location.hash = hashOf(place);
+}
+
+// The address of a key, for other views. `group` is empty unless one must be named to find the key.
+export const keyLink = (place: Place, group = "") =>
+  href(`/data${group && `?group=${encodeURIComponent(group)}`}#${hashOf(place)}`);
 
 const keysIn = (tree: Tree) => tree.databases.find((each) => each.db === tree.db)?.keys ?? 0;
 
@@ -219,7 +228,7 @@ function KeyForm(props: { shown: Bytes | null; search: (words: string) => void }
 
 function Database({ place, groups }: { place: Place; groups: string[] }) {
   const [order, setOrder] = useState<Order>("name");
-  const [chosenGroup, setGroup] = useState("");
+  const [chosenGroup, setGroup] = useState(query("group"));
   const group = groups.includes(chosenGroup) ? chosenGroup : (groups[0] ?? "");
   const [searched, setSearched] = useState({ words: "", number: 0 });
   const [changes, setChanges] = useState(0);

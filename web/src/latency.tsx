@@ -2,6 +2,7 @@
 import { useContext, useState } from "preact/hooks";
 import { get, may, post } from "./api";
 import { HistoryFailure, Tiles, useHistory } from "./charts";
+import { keyLink } from "./data";
 import { Action, Locked, Session } from "./operation";
 import { Empty, Failure, Loading, Panel, Share, Table, byName, figure } from "./parts";
 import type { Column } from "./parts";
@@ -9,7 +10,7 @@ import { worst } from "./places";
 import { usePoll } from "./poll";
 import type { Polled } from "./poll";
 import { RangePicker } from "./range";
-import { href, nodeLink, query, setQuery } from "./route";
+import { nodeLink, query, setQuery } from "./route";
 import type { Store } from "./store";
 import * as text from "./text";
 import type { Bytes } from "./text";
@@ -162,15 +163,11 @@ function SlowLog({ node, hasNodes }: { node: string; hasNodes: boolean }) {
   );
 }
 
-// The name of a key follows "#", which browsers do not send, so that no log contains it.
-const keyLink = (key: Bytes) =>
-  href(typeof key === "string" ? `/data#=${encodeURIComponent(key)}` : `/data#x${key.hex}`);
-
 const HOT_COLUMNS: Column<HotKey>[] = [
   {
     name: "Key",
     class: "mono wrap command",
-    cell: ({ key }) => <a href={keyLink(key)}>{joinWords([key])}</a>,
+    cell: ({ key }) => <a href={keyLink({ key })}>{joinWords([key])}</a>,
   },
   {
     name: "Share of the work",

@@ -4,6 +4,7 @@ import { Activity } from "./activity";
 import { Backups } from "./backups";
 import { Data } from "./data";
 import { Deployment } from "./deployment";
+import { Indexes } from "./indexes";
 import { Latency } from "./latency";
 import { Nodes } from "./nodes";
 import { Overview } from "./overview";
@@ -45,6 +46,12 @@ const VIEWS: View[] = [
   },
   { name: "Latency", path: "/latency", key: "l", Show: Latency },
   { name: "Data", path: "/data", key: "d", Show: ({ store }) => <Data groups={groupsOf(store)} /> },
+  {
+    name: "Indexes",
+    path: "/indexes",
+    key: "i",
+    Show: ({ store }) => <Indexes groups={groupsOf(store)} />,
+  },
   { name: "Backups", path: "/backups", key: "b", Show: Backups },
   { name: "Deployment", path: "/deployment", key: "p", Show: Deployment },
   { name: "Activity", path: "/activity", key: "a", Show: Activity },

@@ -275,13 +275,6 @@ void set_expiry(const Call& call) {
 
 // ---- Consumer groups.
 
-// Returns a field of a flat list of names and values, or a null.
-Value group_field(const Value& pairs, Bytes name) {
-  for (std::size_t i = 0; i + 1 < pairs.items.size(); i += 2)
-    if (pairs.items[i].text == name) return pairs.items[i + 1];
-  return {};
-}
-
 void write_pending_entry(json::Writer& out, const Value& entry) {
   if (entry.items.size() < 4) return;
   out.object({{"id", json::reply(entry.items[0])},
@@ -295,16 +288,16 @@ void write_pending_entry(json::Writer& out, const Value& entry) {
 void add_consumer_groups(const Call& call, const Home& home, const std::vector<Value>& groups,
                          const std::vector<json::Fragment>& shown) {
   if (shown.size() == groups.size()) return call.reply_document(json::write(shown));
-  const std::string name = group_field(groups[shown.size()], "name").text;
+  const std::string name = member_of_pairs(groups[shown.size()], "name").text;
   ask_home(call, home, {"XPENDING", call.text("key"), name, "-", "+", "50"},
            [home, groups, shown, name](const Call& asked, const Value& pending) {
              const Value& group = groups[shown.size()];
              std::vector<json::Fragment> more = shown;
              more.emplace_back(
                  json::object({{"name", json::bytes(name)},
-                               {"consumers", group_field(group, "consumers").integer},
-                               {"pending", group_field(group, "pending").integer},
-                               {"lag", json::reply(group_field(group, "lag"))},
+                               {"consumers", member_of_pairs(group, "consumers").integer},
+                               {"pending", member_of_pairs(group, "pending").integer},
+                               {"lag", json::reply(member_of_pairs(group, "lag"))},
                                {"oldest", json::list(pending.items, write_pending_entry)}}));
              add_consumer_groups(asked, home, groups, more);
            });
@@ -451,11 +444,18 @@ void refuse_for_server(const Call& call, const Error& error) {
   call.refuse(is_conflict ? Status::conflict : Status::bad_gateway, error.describe());
 }
 
+const Value& member_of_pairs(const Value& pairs, Bytes name) {
+  static const Value none;
+  for (std::size_t i = 0; i + 1 < pairs.items.size(); i += 2)
+    if (pairs.items[i].text == name) return pairs.items[i + 1];
+  return none;
+}
+
 std::span<const Route> data_routes() {
   static const std::vector<Route> routes = [] {
     std::vector<Route> all;
     for (const auto table :
-         {key_list_routes(), std::span<const Route>(kValueRoutes), export_routes()})
+         {key_list_routes(), std::span<const Route>(kValueRoutes), export_routes(), index_routes()})
       all.insert(all.end(), table.begin(), table.end());
     return all;
   }();

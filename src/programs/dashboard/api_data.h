@@ -1,5 +1,6 @@
 // The parts that the routes for keys and values share. api_data.cc has the routes for one key,
-// api_data_keys.cc those for many keys, and api_data_exports.cc those that return CSV.
+// api_data_keys.cc those for many keys, api_data_exports.cc those that return CSV, and
+// api_data_indexes.cc those for search indexes.
 //
 // Threads   The main loop's thread.
 // Failure   A function that returns no result has answered the call with an error.
@@ -34,8 +35,11 @@ std::optional<Home> home_for(const Call& call);
 const Search* search_for(const Call& call);
 // Answers with the error of a server, or with a conflict if a retry may succeed.
 void refuse_for_server(const Call& call, const Error& error);
+// Returns a member of a flat list of names and values, or a null.
+const resp::Value& member_of_pairs(const resp::Value& pairs, Bytes name);
 
 std::span<const Route> key_list_routes();
 std::span<const Route> export_routes();
+std::span<const Route> index_routes();
 
 }  // namespace banyan::dashboard

@@ -48,8 +48,9 @@ http::Response serve_document(Bytes path) {
 }
 
 http::Response find_page(const http::Request& request) {
-  constexpr auto kViews = std::to_array<Bytes>(
-      {"/", "/nodes", "/slots", "/data", "/activity", "/latency", "/backups", "/deployment"});
+  constexpr auto kViews =
+      std::to_array<Bytes>({"/", "/nodes", "/slots", "/data", "/indexes", "/activity", "/latency",
+                            "/backups", "/deployment"});
   const Bytes path = request.path;
   if (path == "/page.js")
     return serve_file(request, page_script(), "text/javascript; charset=utf-8");
