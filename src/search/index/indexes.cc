@@ -89,7 +89,8 @@ void Indexes::before_write(std::uint32_t table, const store::Entry& entry) {
   (void)find_record(table, entry, true);
 }
 
-// The record stays without its captures, in case the same command stores the key again.
+// The key leaves the indexes at once, so its captures are not needed any more. Only the last record
+// of a list can be removed. Any other one stays, and settling it finds the key gone or new.
 void Indexes::before_removal(std::uint32_t table, const store::Entry& entry) {
   Record* const record = find_record(table, entry, true);
   if (record == nullptr) return;

@@ -89,10 +89,14 @@ void Hits::visit(DocId base, Window candidates, UnixMs now, std::int64_t& work) 
   if (candidates.is_empty()) return;
   Window matches;
   built_.root->match(base, candidates, matches, work);
+  if (matches.is_empty()) return;
   const bool is_scored = wants_scores_ && built_.has_scores;
   double scores[kWindowSize];  // only the places of the matches are used
   if (is_scored) {
-    matches.for_each([&](DocId offset) { scores[offset] = 0; });
+    matches.for_each([&](DocId offset) {
+      scores[offset] = 0;
+      prefetch_line(&documents.at(base + offset).length);
+    });
     built_.root->add_scores(matches, 1, scores);
   }
   matches.for_each([&](DocId offset) {

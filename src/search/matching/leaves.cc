@@ -76,13 +76,16 @@ class WordMatcher final : public PostingsMatcher {
     const double per_word = 1.2 * 0.75 / index_.mean_length();
     for (auto each = found_.begin(); each != found_.end();) {
       const DocId offset = each->offset;
+      if (!documents.has(offset)) {
+        ++each;
+        continue;
+      }
       double frequency = 0;
       for (; each != found_.end() && each->offset == offset; ++each) {
         int count = 0;
         for (const char byte : each->run.positions) count += (byte & 0x80) == 0 ? 1 : 0;
         frequency += count * fields[each->run.field].weight;
       }
-      if (!documents.has(offset)) continue;
       const double length = index_.documents().at(base_ + offset).length;
       scores[offset] +=
           weight * rarity_ * 2.2 * frequency / (frequency + 1.2 * 0.25 + per_word * length);

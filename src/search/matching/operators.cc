@@ -46,10 +46,9 @@ class AllOf final : public Matcher {
   DocId skip(DocId from) override { return rarest_first_.front()->skip(from); }
 
   void match(DocId base, const Window& candidates, Window& matches, std::int64_t& work) override {
-    found_ = candidates;
     for (Matcher* const child : rarest_first_) {
       Window left;
-      child->match(base, found_, left, work);
+      child->match(base, child == rarest_first_.front() ? candidates : found_, left, work);
       found_ = left;
       work -= 8;
       if (found_.is_empty()) return;

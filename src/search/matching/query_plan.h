@@ -1,5 +1,6 @@
-// QueryPlan: a query with the words that its patterns stand for. It builds the matchers, again
-// whenever the index has changed.
+// QueryPlan: turns a parsed query into matchers (matcher.h). It first *expands* each pattern, such
+// as `do*`, into the words of the index that fit it. Matchers are valid only until the index
+// changes, so a long query builds them several times from the same plan.
 //
 // Invariants   Once expand() has returned true, each pattern lists all its words that the index
 //              has, provided that note_new_term() hears of the later ones. A pattern is never cut

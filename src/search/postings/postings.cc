@@ -11,7 +11,7 @@ namespace {
 // The sizes that the allocator has, so that a block moves only when it must.
 std::size_t capacity_of_block(std::size_t size) {
   const std::size_t step = std::max<std::size_t>(16, std::bit_floor(size) / 4);
-  return size <= 8 ? 0 : (size + step - 1) / step * step;
+  return size <= 8 ? 0 : (size + step - 1) & ~(step - 1);
 }
 
 std::ptrdiff_t growth(std::size_t before, std::size_t after) {
@@ -184,6 +184,8 @@ void Postings::Reader::enter_block() {
   if (blocks_.empty()) return;
   at_ = blocks_.front().begin();
   end_ = blocks_.front().end();
+  prefetch_line(end_ - 1);
+  prefetch_line(at_ + (end_ - at_) / 2);
   if (blocks_.size() > 1) prefetch_line(blocks_[1].begin());
   read_run(at_, has_positions_, doc_, run_);
 }

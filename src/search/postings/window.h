@@ -1,6 +1,6 @@
-// Documents are numbered densely, and a query looks at one *window* of 4,096 numbers at a time.
-// Window is a set of the documents in one window, and DocumentValues holds a value for each
-// document.
+// An index gives each of its keys a small number, and calls the key a *document*. A *window* is a
+// range of 4,096 such numbers, and a query examines one window at a time. The class Window is a set
+// of documents from one window. DocumentValues is an array with one value for each document.
 //
 // Threads   None.
 #pragma once
@@ -17,52 +17,74 @@ using DocId = std::uint32_t;
 inline constexpr DocId kNoDoc = ~DocId{0};
 inline constexpr DocId kWindowSize = 4096;
 
-// Its members are offsets from the first document of the window.
+// The members of a Window are offsets from its first document. Most windows of a query have few
+// members, so the operations visit only the words that are not zero.
 class Window {
  public:
-  bool has(DocId offset) const { return (words_[offset / 64] >> (offset % 64) & 1) != 0; }
-  void add(DocId offset) { words_[offset / 64] |= std::uint64_t{1} << (offset % 64); }
-  void remove(DocId offset) { words_[offset / 64] &= ~(std::uint64_t{1} << (offset % 64)); }
+  bool has(DocId offset) const { return (words_[offset / 64] & bit(offset)) != 0; }
+  void add(DocId offset) {
+    words_[offset / 64] |= bit(offset);
+    used_ |= bit(offset / 64);
+  }
+  void remove(DocId offset) { keep(offset / 64, ~bit(offset)); }
 
-  // These return the first member, or the first other offset, from `offset` on. If there is none,
-  // they return kWindowSize.
-  DocId next(DocId offset) const { return find(offset, 0); }
-  DocId next_absent(DocId offset) const { return find(offset, ~std::uint64_t{0}); }
-  bool is_empty() const { return next(0) == kWindowSize; }
+  // These two functions return the first offset from `offset` on that is a member, or that is not
+  // one. If there is none, they return kWindowSize.
+  DocId next(DocId offset) const {
+    if (offset >= kWindowSize) return kWindowSize;
+    if (const std::uint64_t bits = words_[offset / 64] >> (offset % 64))
+      return offset + lowest(bits);
+    const std::uint64_t later = used_ & (~std::uint64_t{1} << (offset / 64));
+    return later == 0 ? kWindowSize : lowest(later) * 64 + lowest(words_[lowest(later)]);
+  }
+  DocId next_absent(DocId offset) const {
+    for (; offset < kWindowSize; offset = (offset | 63) + 1)
+      if (const std::uint64_t bits = ~words_[offset / 64] >> (offset % 64))
+        return offset + lowest(bits);
+    return kWindowSize;
+  }
+  bool is_empty() const { return used_ == 0; }
   // `visit` may remove the member that it is given.
   template <class Visit>
   void for_each(const Visit& visit) const {
-    for (DocId word = 0; word < kWords; ++word)
-      for (std::uint64_t bits = words_[word]; bits != 0; bits &= bits - 1)
-        visit(word * 64 + static_cast<DocId>(std::countr_zero(bits)));
+    for_each_bit(used_, [&](DocId word) {
+      for_each_bit(words_[word], [&](DocId place) { visit(word * 64 + place); });
+    });
   }
 
   void add_all(const Window& other) {
-    for (DocId i = 0; i < kWords; ++i) words_[i] |= other.words_[i];
+    for_each_bit(other.used_, [&](DocId word) { words_[word] |= other.words_[word]; });
+    used_ |= other.used_;
   }
   void remove_all(const Window& other) {
-    for (DocId i = 0; i < kWords; ++i) words_[i] &= ~other.words_[i];
+    for_each_bit(used_ & other.used_, [&](DocId word) { keep(word, ~other.words_[word]); });
   }
   void keep_only(const Window& other) {
-    for (DocId i = 0; i < kWords; ++i) words_[i] &= other.words_[i];
+    for_each_bit(used_, [&](DocId word) { keep(word, other.words_[word]); });
   }
-  // Both bounds must be multiples of 64.
+  // Both bounds must be multiples of 64, and `first` must be the lower one.
   void keep_between(DocId first, DocId end) {
     std::fill(words_.begin(), words_.begin() + first / 64, 0);
     std::fill(words_.begin() + end / 64, words_.end(), 0);
+    used_ &= (~std::uint64_t{0} << (first / 64)) & (~std::uint64_t{0} >> (64 - end / 64));
   }
 
  private:
-  static constexpr DocId kWords = kWindowSize / 64;
+  static_assert(kWindowSize == 64 * 64);
 
-  DocId find(DocId offset, std::uint64_t flip) const {
-    for (; offset < kWindowSize; offset = (offset | 63) + 1)
-      if (const std::uint64_t bits = (words_[offset / 64] ^ flip) >> (offset % 64))
-        return offset + static_cast<DocId>(std::countr_zero(bits));
-    return kWindowSize;
+  static std::uint64_t bit(DocId number) { return std::uint64_t{1} << (number % 64); }
+  static DocId lowest(std::uint64_t bits) { return static_cast<DocId>(std::countr_zero(bits)); }
+  template <class Visit>
+  static void for_each_bit(std::uint64_t bits, const Visit& visit) {
+    for (; bits != 0; bits &= bits - 1) visit(lowest(bits));
+  }
+  void keep(DocId word, std::uint64_t bits) {
+    words_[word] &= bits;
+    used_ &= ~(words_[word] == 0 ? bit(word) : 0);
   }
 
-  std::array<std::uint64_t, kWords> words_{};
+  std::uint64_t used_ = 0;  // has a bit for each word that is not zero
+  std::array<std::uint64_t, 64> words_{};
 };
 
 // Each window has a page of its own, so that growing never moves many values at once.
