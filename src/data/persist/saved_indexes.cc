@@ -13,10 +13,12 @@ constexpr Bytes kRedisIndexes = "ft_index0", kRedisSpelling = "scdtype00",
 
 Result<std::vector<IndexCommand>> read_operands_of_search(const RdbModuleAux& aux,
                                                           ModuleReader& in) {
-  TRY_DO(in.number());  // whether the data stand before or after the keys
+  constexpr std::uint64_t kBeforeKeys = 1;
+  TRY(const std::uint64_t when, in.number());
   const std::string name = module_name(aux.module_id);
   if (name == kRedisIndexes) return read_redis_indexes(in, module_version(aux.module_id));
   if (name == kValkeyIndexes) return read_valkey_indexes(in, module_version(aux.module_id));
+  if (when == kBeforeKeys) return {};  // the dictionaries follow the keys
   TRY(const std::uint64_t dictionaries, in.number());
   if (dictionaries != 0) return fail("the dictionaries of FT.DICTADD are not supported");
   return {};
