@@ -48,12 +48,20 @@ Result<> LiveTarget::add_key(unsigned database, const store::Entry& entry, UnixM
   return {};
 }
 
+// The indexes come before the keys. They are then complete when the restore ends, and it notices
+// the memory that they take.
+Result<> LiveTarget::begin() {
+  has_begun_ = true;
+  for (const auto& [address, state] : check_.primaries())
+    if (state.room && !(state.evicts && options_.allows_eviction))
+      needs_[address] = check_.needs().contains(address) ? check_.needs().at(address) : 0;
+  for (const TargetCheck::SavedIndexes& saved : check_.indexes()) TRY_DO(define_indexes(saved));
+  return {};
+}
+
 Result<> LiveTarget::send_batch() {
   TRY_DO(await_batch());
-  if (!std::exchange(has_begun_, true))
-    for (const auto& [address, state] : check_.primaries())
-      if (state.room && !(state.evicts && options_.allows_eviction))
-        needs_[address] = check_.needs().contains(address) ? check_.needs().at(address) : 0;
+  if (!has_begun_) TRY_DO(begin());
   if (!needs_.empty()) TRY_DO(check_primaries());
   if (std::exchange(filling_bytes_, 0) > kLiveBatchBytes && argument_limit_ == SIZE_MAX)
     argument_limit_ = read_argument_limit(servers_);
@@ -162,26 +170,32 @@ Result<> LiveTarget::add_function(const std::string& name, Bytes code) {
 }
 
 // The public commands are used, because an entry of the catalog would lose against a later drop of
-// its index. A name that the target already uses is left as it is.
-Result<> LiveTarget::add_indexes(unsigned database, const search::Catalog& catalog) {
-  TRY_DO(send_batch());
-  TRY_DO(await_batch());
+// its index. In a cluster, one primary passes each command on, and the others find it done.
+Result<> LiveTarget::define_indexes(const TargetCheck::SavedIndexes& saved) {
   std::vector<search::Words> commands, aliases;
-  for (const auto& [name, entry] : catalog.entries()) {
-    if (entry.target) aliases.push_back({"FT.ALIASADD", name, *entry.target});
+  for (const auto& [name, entry] : saved.catalog.entries()) {
+    if (entry.target)
+      aliases.push_back(
+          {options_.replaces ? "FT.ALIASUPDATE" : "FT.ALIASADD", name, *entry.target});
     if (entry.definition == nullptr) continue;
-    search::Definition definition = *entry.definition;
-    definition.skips_scan = false;  // the keys are already there
-    search::Words& words = commands.emplace_back(definition.words());
+    if (saved.existing.contains(name) && !options_.replaces) {
+      outcome_.existing.add(kIndexSubject, name);
+      continue;
+    }
+    if (saved.existing.contains(name)) commands.push_back({"FT.DROPINDEX", name});
+    search::Words& words = commands.emplace_back(entry.definition->words());
     words.insert(words.begin(), {"FT.CREATE", name});
   }
   commands.insert(commands.end(), aliases.begin(), aliases.end());
   for (const search::Words& words : commands) {
-    Servers::Request request{.key = {database, ""}, .may_repeat = true};
+    Servers::Request request{.key = {saved.database, ""}, .may_repeat = true};
     request.commands.add(words);
     TRY(const Servers::Answers answers, servers_.send_to_each_primary(request));
-    for (const Servers::Answer& answer : answers)
-      if (!answer.error().ends_with("already exists")) TRY_DO(judge("the index", words[1], answer));
+    const Bytes done = words[0] == "FT.DROPINDEX" ? "Unknown index name" : "already exists";
+    const auto failed = std::ranges::find_if(answers, [&](const Servers::Answer& answer) {
+      return !answer.error().empty() && !answer.error().ends_with(done);
+    });
+    if (failed != answers.end()) TRY_DO(judge(kIndexSubject, words[1], *failed));
   }
   return {};
 }

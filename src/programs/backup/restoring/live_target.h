@@ -1,7 +1,7 @@
 // LiveTarget: writes the restored data into a running deployment, and then counts the keys there.
 //
-// Invariants   Unless it is told to replace, it changes no key or library that exists. Unless
-//              eviction is allowed, it stops when the remaining keys cease to fit.
+// Invariants   Unless it is told to replace, it changes no key, library or index that exists.
+//              Unless eviction is allowed, it stops when the remaining keys cease to fit.
 // Threads      One thread, which must not be that of the main loop. The calls block.
 // Failure      The first error of a server ends the restore. What was written until then stays.
 #pragma once
@@ -28,7 +28,6 @@ class LiveTarget final : public Target {
 
   Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
   Result<> add_function(const std::string& name, Bytes code) override;
-  Result<> add_indexes(unsigned database, const search::Catalog& catalog) override;
   Result<> finish() override;
 
   bool has_begun() const { return has_begun_; }
@@ -43,6 +42,8 @@ class LiveTarget final : public Target {
   bool can_restore(const Item& item) const {
     return !check_.forbids_restore() && item.payload.size() <= argument_limit_;
   }
+  Result<> begin();
+  Result<> define_indexes(const TargetCheck::SavedIndexes& saved);
   Result<> send_batch();
   Result<> await_batch();
   Result<> take(const Item& item, const Servers::Answer& answer);

@@ -197,6 +197,23 @@ Result<> TargetCheck::add_function(const std::string& name, Bytes) {
   return {};
 }
 
+// A server checks the rights and the name before it misses the fields.
+Result<> TargetCheck::add_indexes(unsigned database, const search::Catalog& catalog) {
+  SavedIndexes& saved = indexes_.emplace_back(SavedIndexes{database, catalog, {}});
+  for (const auto& [name, entry] : catalog.entries()) {
+    if (entry.definition == nullptr) continue;
+    const Servers::Answer answer = servers_.send_one(
+        {{database, ""}, one_command({"FT.CREATE", name, "ON", "HASH", "SCHEMA"}), true});
+    if (!answer.replies) return refused(kIndexSubject, name, answer.error());
+    if (changes::is_forbidden(answer.replies->front()) && !options_.is_best_effort)
+      return refused(kIndexSubject, name, answer.error() + "; --best-effort would leave it out");
+    if (!answer.error().ends_with("already exists")) continue;
+    existing_.add(kIndexSubject, name);
+    saved.existing.insert(name);
+  }
+  return {};
+}
+
 Result<> TargetCheck::finish() {
   TRY_DO(check_batch());
   TRY(primaries_, read_primaries(servers_));

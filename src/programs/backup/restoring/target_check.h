@@ -32,9 +32,16 @@ class TargetCheck final : public Target {
   Result<> begin(const Shape& shape);
   Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
   Result<> add_function(const std::string& name, Bytes code) override;
+  Result<> add_indexes(unsigned database, const search::Catalog& catalog) override;
   Result<> finish() override;
 
-  const Tally& existing() const { return existing_; }  // keys and libraries
+  const Tally& existing() const { return existing_; }  // keys, libraries and indexes
+  struct SavedIndexes {
+    unsigned database;
+    search::Catalog catalog;
+    std::set<std::string> existing;  // the names of those that the target has
+  };
+  const std::vector<SavedIndexes>& indexes() const { return indexes_; }
   std::uint64_t existing_keys() const { return existing_keys_; }
   const PrimaryStates& primaries() const { return primaries_; }
   const Needs& needs() const { return needs_; }
@@ -68,6 +75,7 @@ class TargetCheck final : public Target {
   std::set<Bytes> known_commands_;
   std::optional<std::size_t> argument_limit_;
   std::vector<changes::Key> too_large_;
+  std::vector<SavedIndexes> indexes_;
   PrimaryStates primaries_;
   Needs needs_;
   Tally existing_;

@@ -39,7 +39,8 @@ struct Tally {
 
   void add(Bytes kind, Bytes name);
 };
-inline constexpr Bytes kKeySubject = "the key", kLibrarySubject = "the library";
+inline constexpr Bytes kKeySubject = "the key", kLibrarySubject = "the library",
+                       kIndexSubject = "the index";
 std::unexpected<Error> refused(Bytes kind, Bytes name, Bytes why);
 
 }  // namespace banyan::backup
