@@ -112,6 +112,7 @@ class Router final : private Server::Owner, private TopologyOwner {
   };
   std::vector<Peer> peers() const;
   const Discovery& discovery() const { return discovery_; }
+  Discovery& discovery() { return discovery_; }
   // Sends a PING to a server whose link has failed, so that the observer learns how it is now.
   void try_again(Server& server);
   // Leaves a server out of the ring, or puts it back, because another Router has done so. It calls

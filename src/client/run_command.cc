@@ -12,6 +12,7 @@
 #include "client/facts/command_facts.h"
 #include "client/position.h"
 #include "client/scan.h"
+#include "resp/info_text.h"
 #include "resp/reply_cutter.h"
 
 namespace banyan::client {
@@ -71,8 +72,29 @@ class Parts {
   void begin_everywhere() {
     const std::vector<Place> places = router_.all_places();
     if (places.empty()) return learn_places();
-    parts_.reserve(places.size());
+    parts_.reserve(places.size() + 1);
     for (const Place place : places) start(Views(words_.begin(), words_.end()), place);
+    // No redirection tells the Router of a new shard here, so it asks for the number of shards.
+    counts_shards_ = router_.is_cluster() && facts_.name.starts_with("flush");
+    if (!counts_shards_) return;
+    const std::array<Bytes, 2> question = {"CLUSTER", "INFO"};
+    Command command = make_command(router_, question, {.timeout = options_.timeout});
+    command.place = places[0];
+    ++unfinished_;
+    router_.start(std::move(command), parts_.emplace_back(*this));
+  }
+
+  // Removes the part that has asked for the number of shards. If it was refused, that is unknown.
+  std::optional<Failure> find_missed_shard() {
+    const std::string info = std::move(parts_.back().reply);
+    parts_.pop_back();
+    const std::uint64_t shards = parse_unsigned(resp::info_field(info, "cluster_size")).value_or(0);
+    if (shards <= parts_.size()) return std::nullopt;
+    router_.discovery().cluster()->refresh_urgently();
+    return Failure{Error(Errc::err, fmt::format("the cluster has grown to {} shards, and only {} "
+                                                "have been flushed; repeat the command",
+                                                shards, parts_.size())),
+                   true};
   }
 
   void begin_by_keys(std::span<const Bytes> words) {
@@ -143,7 +165,9 @@ class Parts {
       return router_.flush();
     }
     const std::unique_ptr<Parts> self(this);
+    const std::optional<Failure> missed = counts_shards_ ? find_missed_shard() : std::nullopt;
     if (const auto failure = find_failure()) return answer_.on_failure(*failure);
+    if (missed) return answer_.on_failure(*missed);
     answer_.on_reply(join());
   }
 
@@ -300,7 +324,7 @@ class Parts {
   std::vector<Part> parts_;
   std::vector<std::uint32_t> part_of_key_;
   std::size_t unfinished_ = 0;
-  bool is_learning_ = false;
+  bool is_learning_ = false, counts_shards_ = false;
 };
 
 // A malformed command is not split, so that a server reports the error before any part has run.

@@ -63,6 +63,22 @@ def test_slots_answer_once_while_they_move_to_a_new_node(nodes: Nodes):
     assert found(new) == list(range(COUNT))
 
 
+def test_a_flush_through_the_proxy_does_not_miss_a_new_shard_in_silence(nodes: Nodes):
+    first, second = cluster_with_items(nodes, 2, 0, cluster_allow_replica_migration="no", **PATIENT)
+    proxy = start_proxy(nodes, f"redis+cluster://{first.address}")
+    assert proxy.call("DBSIZE") == COUNT
+    new = nodes.banyan(cluster_enabled="yes", **PATIENT)
+    new.call("CLUSTER", "MEET", "127.0.0.1", first.port)
+    wait_until(lambda: all(my_id(new) in table(node) for node in (first, second)), "it is known")
+    wait_ok([first, second, new])
+    move(first, new, 0, 4000)
+    wait_over(first)
+    wait_until(lambda: b"cluster_size:3" in second.call("CLUSTER", "INFO"), "all agree")
+    with proxy.client() as client:
+        wait_until(lambda: not isinstance(client.pipeline([("FLUSHALL",)])[0], Exception), "it ends")
+    assert [node.call("DBSIZE") for node in (first, second, new)] == [0, 0, 0]
+
+
 def test_a_slot_that_moves_key_by_key_is_complete_or_an_error(nodes: Nodes):
     source, target = cluster_with_items(nodes, 2, 0, **PATIENT)
     key = next(key for number in range(COUNT) if slot_of(key := f"item:{number}") < 8192)
