@@ -33,6 +33,36 @@ def test_a_backup_restores_the_indexes_of_its_base_and_its_log(nodes: Nodes):
         assert node.call("FT.SEARCH", "later", "word20", "NOCONTENT") == [1, b"item:20"]
 
 
+def test_a_restore_reports_what_an_index_costs_or_meets(nodes: Nodes):
+    source, destination = peers.start(nodes, "banyan"), Destination(nodes)
+    source.call(*CREATE)
+    for number in range(2000):
+        source.call("HSET", f"item:{number}", "text", " ".join(f"w{number}x{n}" for n in range(50)))
+    destination.succeed("create", url(source))
+    small = nodes.banyan(maxmemory_policy="allkeys-lru")
+    small.call("CONFIG", "SET", "maxmemory", int(small.info("memory")["used_memory"]) + 4_000_000)
+    assert "maxmemory" in destination.fail("restore", "--into", url(small))
+
+    target = nodes.banyan()
+    target.call("ACL", "SETUSER", "default", "-ft.create")
+    assert "the index" in destination.fail("restore", "--dry-run", "--into", url(target))
+    target.call("ACL", "SETUSER", "default", "+@all")
+    target.call("FT.CREATE", "items", "PREFIX", 1, "other:", "SCHEMA", "a", "TAG")
+    assert "the index" in destination.fail("restore", "--into", url(target))
+    destination.succeed("restore", "--replace", "--into", url(target))
+    assert found(target) == list(range(2000))
+
+
+def test_dropping_an_index_deletes_no_key_of_another_home(nodes: Nodes):
+    sites = Sites(nodes, active_home=["item:1", "fra"])
+    ams, fra = sites.nodes
+    fra.call(*CREATE)
+    fill(fra, 3)
+    sites.wait_equal()
+    assert ams.error_of("FT.DROPINDEX", "items", "DD").startswith("HOMESITE")
+    assert found(ams) == [0, 1, 2]
+
+
 def test_sites_agree_on_definitions_and_find_merged_keys(nodes: Nodes):
     for settings in ({}, {"active_backlog_size": "16kb", "active_backlog_disk_size": 0}):
         nodes.folder = nodes.folder / "next"
@@ -87,7 +117,8 @@ def test_the_snapshot_of_redis_defines_indexes(nodes: Nodes):
     def file_with(field_type: int) -> bytes:
         field = (b"kind\0", 0, field_type, 0, 0, 0, b";")
         rule = (b"HASH\0", 1, b"item:\0", 0, 0, 0, 0, 1.0, 0, 0)
-        return (b"\xf7" + module("ft_index0")[:-1] + bytes([25]) + b"\x02\x01" +
+        return (b"\xf7" + module("scdtype00") + b"\x02\x01" + operands() +
+                b"\xf7" + module("ft_index0")[:-1] + bytes([25]) + b"\x02\x01" +
                 operands(1, b"items\0", 0, 1, *field, *rule, 0, 0))
 
     node = stopped(nodes)

@@ -23,7 +23,10 @@ ShardLinks::Link::Link(ShardLinks& of, const Target& to)
 ShardLinks::Link::~Link() { owner.node_.env().main_loop().cancel(timer); }
 
 void ShardLinks::Link::end(Result<resp::Value> outcome) {
-  const Result<resp::Value> kept = std::move(outcome);  // a reference could lie in the connection
+  Result<resp::Value> kept = std::move(outcome);  // a reference could lie in the connection
+  // The client must not take this error for one about its own password.
+  if (kept && kept->is_error() && kept->text.starts_with("NOAUTH"))
+    kept->text = "ERR the masteruser and masterauth of this node are not accepted";
   OnReply tell = std::exchange(on_reply, nullptr);
   owner.links_.remove_if([this](const Link& each) { return &each == this; });
   if (tell != nullptr) tell(kept);

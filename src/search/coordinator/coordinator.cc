@@ -71,7 +71,7 @@ std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
   if (layout_.slot_count == kCodisSlots) missing_ &= ~Slots() >> (kClusterSlots - kCodisSlots);
   std::vector<std::string> names;
   for (const Layout::Shard& shard : layout_.shards) names.push_back(shard.name);
-  if (phase_ == Phase::merging && names != compared_) phase_ = Phase::comparing;
+  if (phase_ > Phase::comparing && names != compared_) phase_ = Phase::comparing;
   if (phase_ == Phase::comparing) {
     of_shards_.assign(names.size(), {});
     compared_ = std::move(names);
@@ -83,14 +83,25 @@ std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
     } else if (phase_ == Phase::gathering) {
       if ((layout_.shards[i].slots & missing_).any())
         asks.push_back({i, ask_for_part(layout_.shards[i])});
+    } else if (phase_ == Phase::deciding) {
+      if (i == arbiter()) asks.push_back({i, ask_to_merge(change_->entries, base_)});
     } else if (const Catalog lacking = catalog_.later_than(of_shards_[i]); !lacking.is_empty()) {
-      Words& words = asks.emplace_back(Ask{i, {"FT._MERGE", lacking.encode()}}).words;
-      if (change_)
-        for (const auto& [name, entry] : change_->entries.entries()) words.push_back(name);
+      asks.push_back({i, ask_to_merge(lacking, "")});
     }
   }
   may_have_changed_ |= change_ && phase_ != Phase::comparing && !asks.empty();
   return asks;
+}
+
+std::size_t Coordinator::arbiter() const {
+  return static_cast<std::size_t>(std::ranges::min_element(compared_) - compared_.begin());
+}
+
+Words Coordinator::ask_to_merge(const Catalog& entries, Bytes base) const {
+  Words words{"FT._MERGE", entries.encode(), std::string(base)};
+  if (change_)
+    for (const auto& [name, entry] : change_->entries.entries()) words.push_back(name);
+  return words;
 }
 
 Words Coordinator::ask_for_part(const Layout::Shard& shard) const {
@@ -107,6 +118,10 @@ void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) 
   if (!reply || (reply->is_error() && may_pass(reply->text))) {
     is_round_whole_ = false;
     obstacle_ = fmt::format("{}: {}", name, reply ? reply->text : reply.error().describe());
+  } else if (reply->is_error() && reply->text == kChangedMeanwhile) {
+    is_round_whole_ = false;
+    obstacle_ = "other clients are changing the same definition";
+    change_.reset();
   } else if (reply->is_error()) {
     error_.emplace(Errc::custom, fmt::format("{} (from the shard {})", reply->text, name));
   } else if (const Result<> taken = take(shard, *reply); !taken) {
@@ -115,7 +130,7 @@ void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) 
 }
 
 Result<> Coordinator::take(std::size_t shard, const resp::Value& reply) {
-  if (phase_ == Phase::merging) return {};
+  if (phase_ > Phase::comparing) return {};
   if (phase_ == Phase::comparing) {
     TRY(of_shards_[shard], Catalog::decode(reply.text));
     return {};
@@ -148,7 +163,11 @@ Coordinator::Next Coordinator::end_round(Instant now) {
     phase_ = Phase::comparing;
     return settle(retry(now, "not all shards have the definitions"));
   }
-  if (phase_ == Phase::comparing) return settle(end_comparing());
+  if (phase_ == Phase::deciding) {
+    base_.clear();
+    of_shards_[arbiter()].merge(change_->entries);
+  }
+  if (phase_ != Phase::merging) return settle(end_comparing());
   if (command_ > Command::info && !(change_ && change_->purged)) return Next::answer;
   begin_gathering();
   return Next::round;
@@ -168,9 +187,10 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
     TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_));
     TRY_DO(check_change(settings_.permit, catalog_, change));
     change_ = std::move(change);
+    base_ = catalog_.encode();
   }
-  if (change_ && !change_->purged) catalog_.merge(change_->entries);
-  phase_ = Phase::merging;
+  phase_ = change_ && !change_->purged && !base_.empty() ? Phase::deciding : Phase::merging;
+  if (change_ && base_.empty()) catalog_.merge(change_->entries);
   return command_ == Command::list ? Next::answer : Next::round;
 }
 

@@ -10,6 +10,9 @@
 //               the command changes a definition, the coordinator reads the catalogs of all shards,
 //               merges them, and sends each shard what it lacks. A shard that has missed a
 //               definition therefore receives it from the first query that needs it.
+//               A change goes first to the *arbiter*, which is the shard with the lowest name. The
+//               arbiter refuses it if another change of the same name has arrived since the catalogs
+//               were read, and the coordinator then begins again.
 // Invariants    An answer consists of parts that cover each slot exactly once, and that were all
 //               made with the same definition. A change is reported as done only after every shard
 //               has merged it.
@@ -74,9 +77,11 @@ class Coordinator {
 
  private:
   enum class Command : std::uint8_t { query, info, list, change };
-  enum class Phase : std::uint8_t { gathering, comparing, merging };
+  enum class Phase : std::uint8_t { gathering, comparing, deciding, merging };
 
   Words ask_for_part(const Layout::Shard& shard) const;
+  Words ask_to_merge(const Catalog& entries, Bytes base) const;
+  std::size_t arbiter() const;
   Result<> take(std::size_t shard, const resp::Value& reply);
   Result<Next> end_gathering(Instant now);
   Result<Next> end_comparing();
@@ -104,6 +109,7 @@ class Coordinator {
   std::vector<Catalog> of_shards_;     // by position in the layout
   std::vector<std::string> compared_;  // the names of these shards
   std::optional<Change> change_;
+  std::string base_;  // the encoded catalog on which it was planned, until the arbiter accepts it
   bool may_have_changed_ = false;
 
   Request request_;

@@ -60,6 +60,7 @@ class Deployment {
   std::array<ShardForTest, 3> shards;
   double trouble = 0;
   std::size_t dead = SIZE_MAX;
+  std::function<void()> before_merge;  // is called once
 
  private:
   static std::string name_of(int key) { return fmt::format("k{}", key); }
@@ -74,8 +75,10 @@ class Deployment {
     };
     if (words[0] == "FT._CATALOG") return text(shard.indexes().catalog().encode());
     if (words[0] == "FT._MERGE") {
-      TRY_DO(shard.define(words));
-      return text("OK");
+      if (before_merge) std::exchange(before_merge, nullptr)();
+      const Result<> merged = shard.define(words);
+      return merged ? text("OK")
+                    : resp::Value::of_text(resp::Value::Kind::error, merged.error().reply_line());
     }
     TRY(Scope scope, Scope::decode(words[1]));
     scope.slots &= owned_[number];
@@ -122,6 +125,19 @@ TEST(Coordination, a_query_brings_the_latest_definition_to_the_shards_that_lack_
   ASSERT_TRUE(deployment.shards[2].define({"FT.DROPINDEX", "i"}));
   EXPECT_EQ(deployment.ask(kPage).text, "i: no such index");
   for (ShardForTest& shard : deployment.shards) EXPECT_EQ(shard.indexes().find("i"), nullptr);
+}
+
+TEST(Coordination, a_change_is_planned_again_if_another_one_has_overtaken_it) {
+  Deployment deployment(1);
+  const auto overtake_by = [&](const Words& words) {
+    deployment.before_merge = [&, words] { EXPECT_EQ(deployment.ask(words).text, "OK"); };
+  };
+  overtake_by({"FT.CREATE", "i", "SCHEMA", "a", "TAG"});
+  EXPECT_EQ(deployment.ask({"FT.CREATE", "i", "SCHEMA", "z", "TAG"}).text, "Index already exists");
+  overtake_by({"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"});
+  EXPECT_EQ(deployment.ask({"FT.ALTER", "i", "SCHEMA", "ADD", "g", "TAG"}).text, "OK");
+  for (ShardForTest& shard : deployment.shards)
+    EXPECT_EQ(shard.indexes().find("i")->definition().fields.size(), 3U);
 }
 
 TEST(Coordination, a_dead_shard_causes_an_error_that_names_it) {

@@ -24,11 +24,7 @@ class ChangePlanner {
 
  private:
   Result<> dispatch() {
-    if (command_ == "ft._merge") {
-      TRY(const Catalog entries, Catalog::decode(name_));
-      change_.entries = entries.later_than(catalog_);
-      return {};
-    }
+    if (command_ == "ft._merge") return merge();
     if (command_ == "ft.create") return create();
     if (command_ == "ft.aliasdel") return delete_alias();
     if (command_ == "ft.aliasadd" || command_ == "ft.aliasupdate") return point_alias();
@@ -51,6 +47,22 @@ class ChangePlanner {
         std::cmp_less(std::ranges::count_if(catalog_.entries(), is_used), kNamesMax))
       return {};
     return fail(fmt::format("a database may have at most {} indexes and aliases", kNamesMax));
+  }
+
+  // A repeated request finds its own entries, which are no conflict.
+  Result<> merge() {
+    TRY(const Catalog entries, Catalog::decode(name_));
+    change_.entries = entries.later_than(catalog_);
+    const Bytes encoded_base = arguments_.text().value_or("");
+    if (encoded_base.empty()) return {};
+    TRY(const Catalog base, Catalog::decode(encoded_base));
+    const Catalog news = catalog_.later_than(base);
+    for (const auto& [name, entry] : entries.entries())
+      if (const auto ours = news.entries().find(name);
+          ours != news.entries().end() &&
+          (ours->second.is_later_than(entry) || entry.is_later_than(ours->second)))
+        return fail(Errc::custom, std::string(kChangedMeanwhile));
+    return {};
   }
 
   Result<> create() {

@@ -15,6 +15,9 @@ struct Change {
   std::optional<std::string> purged = {};
 };
 
+// The error of FT._MERGE if an entry is later than that in the base which the command names.
+inline constexpr Bytes kChangedMeanwhile = "CONFLICT The definition has been changed meanwhile";
+
 // `words` are a command for which resp::index_command_of() has a name.
 Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now);
 // The same for a command in a file or a stream. One that has no effect here is not an error, and

@@ -1,27 +1,45 @@
 // The commands that define indexes and aliases. All run alone on the node. Whatever the command
 // was, the log gets the entries of the catalog that it has changed.
+#include "dispatch/admission.h"
 #include "dispatch/handlers.h"
+#include "node/active/active_site.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/search_driver.h"
 
 namespace banyan::node {
 namespace {
 
-// Deletes those keys of the index that are within the scope.
-void purge_index(commands::Call& call, Bytes name, const search::Scope& scope) {
+// Deletes those keys of the index that are within the scope, or none if one has another home site.
+Result<> purge_index(commands::Call& call, Bytes name, const search::Scope& scope) {
   search::Indexes& indexes = *node_of(call).search().indexes_of(call.db.number());
   search::Index& index = *indexes.find(name);
   std::int64_t work = INT64_MAX;
   (void)indexes.prepare(index, call.now(), work, true);
   const search::DocumentTable& documents = index.documents();
+  std::vector<search::DocId> doomed;
   for (search::DocId doc = 0; doc < documents.end(); ++doc) {
     if (!documents.is_live(doc) || !documents.at(doc).is_within(scope)) continue;
+    const store::Key key = call.db.key(documents.at(doc).key());
+    TRY_DO(dispatch::admit_at_home(node_of(call).policy(), call.session, call.spec, {&key, 1}));
+    doomed.push_back(doc);
+  }
+  for (const search::DocId doc : doomed) {
     const std::string text(documents.at(doc).key());  // the deletion frees the document
     const store::Key key = call.db.key(text);
     if (!call.db.erase(key)) continue;
     call.db.changed(key, commands::EventKind::generic, "del");
     call.effects().instead({"DEL", text});
   }
+  return {};
+}
+
+// Such a site would pass over the definition, and would not ask for it after its upgrade.
+Result<> check_versions_of_sites(Node& node) {
+  if (!node.active_site().is_on()) return {};
+  for (const auto& [site, protocol] : node.active_site().data().site().protocols())
+    if (protocol < active::kProtocolOfDocuments)
+      return fail(fmt::format("the site {} runs a version without search; upgrade it first", site));
+  return {};
 }
 
 Result<search::Change> plan_for(commands::Call& call, const search::Catalog& catalog) {
@@ -30,6 +48,7 @@ Result<search::Change> plan_for(commands::Call& call, const search::Catalog& cat
     return search::Change{std::move(entries)};
   }
   TRY(search::Change change, search::plan_change(catalog, call.words, call.now()));
+  if (!change.entries.is_empty()) TRY_DO(check_versions_of_sites(node_of(call)));
   TRY_DO(search::check_change(permit_of(call), catalog, change));
   return change;
 }
@@ -45,10 +64,11 @@ Result<> change_definitions(commands::Call& call) {
   call.reply.ok();
   if (change.entries.is_empty()) return {};
   if (change.purged)
-    purge_index(call, *change.purged,
-                {.slot_count = search::kClusterSlots, .slots = ~search::Slots()});
+    TRY_DO(purge_index(call, *change.purged,
+                       {.slot_count = search::kClusterSlots, .slots = ~search::Slots()}));
   search::Indexes::Merging how{.now = call.now()};
-  if (is_merge) how.new_names.insert(call.words.begin() + 2, call.words.end());
+  if (is_merge && call.words.size() > 3)
+    how.new_names.insert(call.words.begin() + 3, call.words.end());
   for (const auto& [name, entry] : change.entries.entries())
     if (!is_merge && call.session.is_client()) how.new_names.insert(name);
   how.may_skip_scan = !how.new_names.empty() || call.session.kind != commands::SessionKind::normal;
@@ -70,7 +90,7 @@ Result<> purge_part(commands::Call& call) {
   const search::Catalog catalog = node.search().catalog_of(call.db.number()).about(call.arg(2));
   if (const search::Catalog::Named* const index = catalog.find_index(call.arg(2))) {
     TRY_DO(permit_of(call)(*index->second.definition, true));
-    purge_index(call, index->first, scope);
+    TRY_DO(purge_index(call, index->first, scope));
   }
   call.reply.bulk(search::Part{scope.slots, catalog.encode()}.encode());
   return {};
