@@ -27,7 +27,7 @@ target_link_libraries(banyan_history PUBLIC banyan_resp)
 set(worlds)
 set(world_tests)
 foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/histories worlds/sentinel worlds/cluster worlds/clients
-    worlds/operator worlds/lag)
+    worlds/operator worlds/lag worlds/search)
   list(TRANSFORM batch PREPEND ${here}/)
   banyan_files(sources tests ${batch})
   banyan_batches(units ${sources})

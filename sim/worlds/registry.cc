@@ -15,6 +15,7 @@
 #include "sim/worlds/operator/operator_world.h"
 #include "sim/worlds/replication/quorum_world.h"
 #include "sim/worlds/replication/replication_world.h"
+#include "sim/worlds/search/search_world.h"
 #include "sim/worlds/sentinel/sentinel_world.h"
 #include "sim/worlds/server/disk_world.h"
 #include "sim/worlds/server/workers_world.h"
@@ -66,6 +67,13 @@ constexpr WorldSpec kWorlds[] = {
     {.name = "histories",
      .summary = "three whole servers stop and start: the best copy wins, and the others are saved",
      .run = histories::run_random_sequence},
+    {.name = "indexes",
+     .summary =
+         "whole servers with an index: each answer equals a scan of the keys, or is an error",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_search_world(seed, trace));
+       return {};
+     }},
     {.name = "key_migration",
      .summary = "core of MIGRATE: clients always find the last value of a key",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {

@@ -89,6 +89,9 @@ def check_stock(workload: Workload, content: Content, allowance: Allowance) -> N
     expected = {command[1].encode() for _, command in workload.first_data()}
     if deployment.plan.has("full-cache"):
         expected = {key for key in expected if not key.startswith(b"ballast:")}
+    missed, workload.missed_by_search = workload.missed_by_search, {}
+    for what, client in missed.items() if not workload.has_lost_stock else ():
+        deployment.journal.find("safety/search", f"the {client} did not find {what}")
     if not workload.has_lost_stock and (missing := sorted(expected - content.keys())):
         deployment.journal.find("safety/lost", f"{len(missing)} keys that were written at the "
                                                f"start are gone, such as {missing[0].decode()}")

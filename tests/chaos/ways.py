@@ -15,6 +15,7 @@ from .data import LARGE_VALUE
 from .ledger import Account, Outcome
 from .member import TROUBLE, Member, connect
 from .rows import Row, Table
+from .searches import Searcher
 
 BALLAST_KEYS = 1000
 
@@ -246,6 +247,8 @@ WAYS = Table("way in", [
         clients=(ReplicaReader,), weight=0.7),
     Way("linearizable-reads", needs=("quorum", "one-site", "aof-always"), excludes="all-defaults",
         clients=(RegisterClient,) * 3),
+    Way("searches", needs=("commands", "banyan-only"), excludes="library pinned-proxy",
+        clients=(Searcher,)),
     Way("stock-clients", needs=("servers", "plain-text", "no-passwords", "direct", "commands"),
         excludes=setups.MEMORY_LIMITS, clients=(StockClients,), weight=0.5),
 ], most=3)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from lib.registers import Registers
 
-from . import routes, setups
+from . import routes, searches, setups
 from .clients import FUNCTIONS, Client
 from .data import DATA, LARGE_VALUE, WITNESS, Call, Data, Marks, read_list
 from .deployment import Deployment, Site
@@ -46,6 +46,7 @@ class Workload:
         self.registers = Registers()
         self.times_written: dict[str, list[tuple[float, float]]] = {}  # and when acknowledged
         self.stale_reads: list[str] = []
+        self.missed_by_search: dict[str, str] = {}  # what an answer lacked, and the client's name
         self.errors: list[tuple[float, Client, str]] = []
         self.is_running = threading.Event()
         self.is_ending = False  # keys get a long lifetime, so that they outlast the checks
@@ -81,6 +82,8 @@ class Workload:
         for account in self.accounts:
             tag, key = self.place_of(account)
             commands += [(tag, command) for command in account.data.stock(key)]
+        if plan.has("searches"):
+            commands += searches.first_documents(self.tags)
         if plan.has("tight-budget", *setups.MEMORY_LIMITS.split()):
             commands += [(resident, ("SET", f"ballast:{{{resident}}}:{number}", LARGE_VALUE,
                                      *("EX", 3600) * plan.has("full-cache")))
@@ -90,7 +93,8 @@ class Workload:
     def stock(self, within_s: float) -> None:
         deployment = self.deployment
         route = routes.for_checks(deployment, deployment.sites[0])
-        for tag, command in self.first_data():
+        definitions = [(self.tags[0], searches.DEFINITION)] * deployment.plan.has("searches")
+        for tag, command in [*definitions, *self.first_data()]:
             insist(partial(route.call, tag, *command), within_s)
         route.close()
         if deployment.plan.has("functions"):
