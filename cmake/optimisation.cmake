@@ -17,7 +17,7 @@ endif()
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
 # their time.
-set(inner_folders base data/encodings data/sketches data/documents data/store data/log resp sim/kernel)
+set(inner_folders base data/encodings data/sketches data/documents data/vectors data/vectors/kernels data/store data/log resp sim/kernel)
 
 # Errors are values, so everything is compiled without exceptions, which spares the compiler a fifth of its time. These
 # folders are different: an error in Lua unwinds the stack through the C++ functions that a script has called, yaml-cpp

@@ -15,7 +15,7 @@ set(conffiles "/etc/logrotate.d/banyan\n")
 # Each release of Debian has another, incompatible version of these, so the package has its own copies.
 get_target_property(fmt_library fmt::fmt LOCATION)
 foreach(library ${fmt_library} ${BANYAN_yaml-cpp_LIBRARY} ${BANYAN_simdjson_LIBRARY} ${BANYAN_re2_LIBRARY}
-    ${BANYAN_utf8proc_LIBRARY})
+    ${BANYAN_utf8proc_LIBRARY} ${BANYAN_hwy_LIBRARY})
   string(REGEX REPLACE "[.]so.*" ".so.*" versions ${library})
   file(GLOB files ${versions})
   install(FILES ${files} DESTINATION /usr/lib/banyan ${system})

@@ -9,10 +9,33 @@ using namespace banyan;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static search::ShardForTest& shard = []() -> search::ShardForTest& {
     static search::ShardForTest made;
-    made.send({"HSET", "a", "t", "the running foxes", "g", "x,y", "n", "1", "p", "10,50"});
+    made.send(
+        {"HSET", "a", "t", "the running foxes", "g", "x,y", "n", "1", "p", "10,50", "v", "abcd"});
     made.send({"HSET", "b", "t", "fox é", "g", "", "n", "-inf"});
-    CHECK(made.define({"FT.CREATE", "i", "SCHEMA", "t", "TEXT", "g", "TAG", "INDEXEMPTY", "n",
-                       "NUMERIC", "SORTABLE", "p", "GEO", "INDEXMISSING"})
+    CHECK(made.define({"FT.CREATE",
+                       "i",
+                       "SCHEMA",
+                       "t",
+                       "TEXT",
+                       "g",
+                       "TAG",
+                       "INDEXEMPTY",
+                       "n",
+                       "NUMERIC",
+                       "SORTABLE",
+                       "p",
+                       "GEO",
+                       "INDEXMISSING",
+                       "v",
+                       "VECTOR",
+                       "HNSW",
+                       "6",
+                       "TYPE",
+                       "FLOAT16",
+                       "DIM",
+                       "2",
+                       "DISTANCE_METRIC",
+                       "COSINE"})
               .has_value());
     return made;
   }();

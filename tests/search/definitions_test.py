@@ -8,7 +8,7 @@ from lib.backup import Destination, Recorder
 from lib.cluster import make_cluster
 from lib.nodes import Node, Nodes
 from lib.resp import encode
-from lib.search import CREATE, fill, found, item, wait_built
+from lib.search import CREATE, fill, found, index_info, item, wait_built
 from lib.sites import Sites
 from lib.wait import wait_until
 from relay.shards_test import PATIENT
@@ -111,19 +111,21 @@ def check_file(node: Node, items: bytes) -> None:
     node.start().call("HSET", "item:1", "kind", "a;b")
     node.call("HSET", "other:2", "kind", "b")
     assert node.call("FT.SEARCH", "items", "@kind:{b}", "NOCONTENT") == [1, b"item:1"]
+    assert index_info(node)["attributes"][1][7::2] == ["HNSW", "FLOAT32", 2, "COSINE", 12, 100, 20]
 
 
 def test_the_snapshot_of_redis_defines_indexes(nodes: Nodes):
     def file_with(field_type: int) -> bytes:
         field = (b"kind\0", 0, field_type, 0, 0, 0, b";")
+        vector = (b"v\0", 0, 16, 0, 0, 8, 2, 1, 0, 0, 2, 2, 0, 12, 100, 20, 0.5)
         rule = (b"HASH\0", 1, b"item:\0", 0, 0, 0, 0, 1.0, 0, 0)
         return (b"\xf7" + module("scdtype00") + b"\x02\x01" + operands() +
                 b"\xf7" + module("ft_index0")[:-1] + bytes([25]) + b"\x02\x01" +
-                operands(1, b"items\0", 0, 1, *field, *rule, 0, 0))
+                operands(1, b"items\0", 0, 2, *field, *vector, *rule, 0, 0))
 
     node = stopped(nodes)
-    write_file(node, file_with(16))
-    assert "VECTOR" in "".join(node.start_in_vain())
+    write_file(node, file_with(32))
+    assert "the type of one of its fields" in "".join(node.start_in_vain())
     check_file(node, file_with(8))
 
 
@@ -132,6 +134,8 @@ def test_the_snapshot_of_valkey_defines_indexes(nodes: Nodes):
         return bytes([number * 8 + 2, len(content)]) + content
 
     field = part(1, b"kind") + part(2, b"kind") + part(3, part(3, part(1, b";")))
-    index = part(1, b"items") + part(2, b"item:") + part(6, field)
+    graph = b"\x08\x02\x18\x03\x20\x01" + part(6, b"\x08\x0c\x10\x64\x18\x14")
+    vector = part(1, b"v") + part(2, b"v") + part(3, part(1, graph))
+    index = part(1, b"items") + part(2, b"item:") + part(6, field) + part(6, vector)
     check_file(stopped(nodes),
                b"\xf7" + module("Vk-Search") + b"\x02\x02" + operands(0, 1, part(3, index)))

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
+#include "data/vectors/space.h"
 
 namespace banyan::persist {
 namespace {
@@ -89,8 +90,48 @@ class RedisIndexReader {
     } else if (type == kNumeric || type == kGeo) {
       out.emplace_back(type == kGeo ? "GEO" : "NUMERIC");
     } else {
-      return lacks(type == kVector ? "VECTOR fields are" : "the type of one of its fields is");
+      return type == kVector ? read_vector(out) : lacks("the type of one of its fields is");
     }
+    return {};
+  }
+
+  Result<> skip_numbers(int count) {
+    for (; count > 0; --count) TRY_DO(in_.number());
+    return {};
+  }
+  Result<> read_option(Words& out, const char* name, std::span<const Bytes> choices = {}) {
+    TRY(const std::uint64_t number, in_.number());
+    if (!choices.empty() && number >= choices.size()) return lacks(fmt::format("its {} is", name));
+    out.insert(out.end(),
+               {name, choices.empty() ? std::to_string(number) : std::string(choices[number])});
+    return {};
+  }
+
+  Result<> read_vector(Words& out) {
+    constexpr std::uint64_t kFlat = 0, kGraph = 1, kTiered = 2;
+    TRY_DO(skip_numbers(encoding_ >= 20 ? 1 : 0));  // the bytes of a vector
+    TRY(std::uint64_t algorithm, in_.number());
+    if (algorithm == kTiered) {
+      TRY(algorithm, in_.number());
+      TRY_DO(skip_numbers(1));  // when Redis repairs its graph
+    }
+    if (algorithm > kGraph) return lacks("SVS-VAMANA is");
+    Words options;
+    TRY_DO(read_option(options, "TYPE", vectors::kElementNames));
+    TRY_DO(read_option(options, "DIM"));
+    TRY_DO(read_option(options, "DISTANCE_METRIC", vectors::kMetricNames));
+    TRY_DO(skip_numbers(encoding_ >= 21 ? 1 : 0));  // whether the path matches several vectors
+    if (encoding_ < 25) TRY_DO(skip_numbers(algorithm == kFlat ? 2 : 1));  // sizes of allocations
+    if (algorithm == kGraph) {
+      for (const char* const name : {"M", "EF_CONSTRUCTION", "EF_RUNTIME"})
+        TRY_DO(read_option(options, name));
+      TRY(const double epsilon, encoding_ >= 25 ? in_.real() : 0.01);
+      options.insert(options.end(), {"EPSILON", format_double(epsilon)});
+      TRY_DO(skip_numbers(encoding_ >= 27 ? 1 : 0));  // an option for vectors on disk
+    }
+    out.insert(out.end(),
+               {"VECTOR", algorithm == kFlat ? "FLAT" : "HNSW", std::to_string(options.size())});
+    out.insert(out.end(), options.begin(), options.end());
     return {};
   }
 

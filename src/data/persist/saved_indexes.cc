@@ -1,13 +1,14 @@
 #include "data/persist/saved_indexes.h"
 
 #include "base/number.h"
+#include "data/persist/rdb_append.h"
 #include "data/persist/redis_indexes.h"
 #include "data/persist/valkey_indexes.h"
 
 namespace banyan::persist {
 namespace {
 
-constexpr Bytes kAuxIndexes = "search-indexes-";
+constexpr Bytes kAuxIndexes = "search-indexes-", kAuxGraphs = "search-graphs-";
 constexpr Bytes kRedisIndexes = "ft_index0", kRedisSpelling = "scdtype00",
                 kValkeyIndexes = "Vk-Search";
 
@@ -33,6 +34,17 @@ std::string aux_of_indexes(std::uint64_t database) {
 std::optional<std::uint64_t> database_of_indexes(Bytes aux) {
   if (!aux.starts_with(kAuxIndexes)) return std::nullopt;
   return parse_unsigned(aux.substr(kAuxIndexes.size()));
+}
+
+void append_graph_field(std::string& out, std::uint64_t database, Bytes value) {
+  out += static_cast<char>(RdbOpcode::aux);
+  append_string(out, std::string(kAuxGraphs) + std::to_string(database), Compression::off);
+  append_string(out, value, Compression::off);
+}
+
+std::optional<std::uint64_t> database_of_graphs(Bytes aux) {
+  if (!aux.starts_with(kAuxGraphs)) return std::nullopt;
+  return parse_unsigned(aux.substr(kAuxGraphs.size()));
 }
 
 bool is_search_module(Bytes name) {

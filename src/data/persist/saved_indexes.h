@@ -19,6 +19,9 @@ namespace banyan::persist {
 std::string aux_of_indexes(std::uint64_t database);
 // Returns nullopt for the name of any other auxiliary field.
 std::optional<std::uint64_t> database_of_indexes(Bytes aux);
+// The same for the fields with their graphs of vectors, of which a database can have many.
+void append_graph_field(std::string& out, std::uint64_t database, Bytes value);
+std::optional<std::uint64_t> database_of_graphs(Bytes aux);
 
 bool is_search_module(Bytes name);
 Result<std::vector<IndexCommand>> read_foreign_indexes(const RdbModuleAux& aux);

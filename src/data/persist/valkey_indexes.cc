@@ -7,6 +7,7 @@
 
 #include "base/number.h"
 #include "base/packing.h"
+#include "data/vectors/space.h"
 
 namespace banyan::persist {
 namespace {
@@ -51,7 +52,21 @@ class ProtocolMessage {
   std::map<std::uint64_t, std::vector<Part>> parts_;
 };
 
-// The numbers in this function and the next are those of the fields in index_schema.proto.
+// The numbers in the next three functions are those of the fields in index_schema.proto.
+Result<> add_valkey_vector(const ProtocolMessage& vector, std::vector<std::string>& out) {
+  const std::uint64_t metric = vector.number(3) - 1;
+  if (vector.number(4) != 1 || metric >= std::size(vectors::kMetricNames))
+    return fail("the type of one of its fields is not supported");
+  out.insert(out.end(), {"VECTOR", vector.has(6) ? "HNSW" : "FLAT", vector.has(6) ? "12" : "6",
+                         "TYPE", "FLOAT32", "DIM", std::to_string(vector.number(1)),
+                         "DISTANCE_METRIC", std::string(vectors::kMetricNames[metric])});
+  if (!vector.has(6)) return {};
+  TRY(const ProtocolMessage graph, vector.message(6));
+  for (std::uint64_t field = 1; const char* const name : {"M", "EF_CONSTRUCTION", "EF_RUNTIME"})
+    out.insert(out.end(), {name, std::to_string(graph.number(field++))});
+  return {};
+}
+
 Result<> add_valkey_attribute(Bytes bytes, std::vector<std::string>& out) {
   TRY(const ProtocolMessage attribute, ProtocolMessage::parse(bytes));
   TRY(const ProtocolMessage type, attribute.message(3));
@@ -68,7 +83,8 @@ Result<> add_valkey_attribute(Bytes bytes, std::vector<std::string>& out) {
     out.insert(out.end(), {"TEXT", "WEIGHT", format_double(weight)});
     if (text.number(2) != 0) out.emplace_back("NOSTEM");
   } else {
-    return fail("VECTOR fields are not supported");
+    TRY(const ProtocolMessage vector, type.message(1));
+    return add_valkey_vector(vector, out);
   }
   return {};
 }

@@ -43,9 +43,12 @@ void SearchDriver::merge(unsigned database, const search::Catalog& change,
   node_.wake_main();
 }
 
-void SearchDriver::adopt(const search::Catalogs& catalogs) {
+void SearchDriver::adopt(const search::Catalogs& catalogs,
+                         const std::map<std::uint64_t, search::SavedGraphs>& graphs) {
   for (const auto& [database, catalog] : catalogs.by_database)
-    merge(static_cast<unsigned>(database), catalog, {.now = node_.env().unix_ms()});
+    merge(static_cast<unsigned>(database), catalog,
+          {.now = node_.env().unix_ms(),
+           .graphs = graphs.contains(database) ? &graphs.at(database) : nullptr});
 }
 
 bool SearchDriver::do_work(Worker& worker) {
@@ -54,15 +57,40 @@ bool SearchDriver::do_work(Worker& worker) {
   has_work_.store(false);
   const bool scans = worker.number() == 0 && is_scanning_.exchange(false);
   std::int64_t work = search::kWorkOfSlice / 2;
-  bool has_more = false;
+  bool has_more = false, has_graphs = false;
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
     search::Indexes* const indexes = indexes_of(database);
     if (indexes == nullptr) continue;
     settle(*indexes, now);
     if (scans) has_more |= scan(*indexes, now, work);
+    has_graphs |= indexes->has_graphs();
   }
   if (has_more) is_scanning_.store(true);
+  if (worker.number() == 0) {
+    wants_linking_.store(false);
+    if (has_graphs && !is_linking_) begin_linking();
+  } else if (has_graphs && !wants_linking_.exchange(true)) {
+    node_.wake_main();
+  }
   return has_more;
+}
+
+// Each graph gets one job in a round, so that a large one does not keep the others waiting.
+void SearchDriver::begin_linking() {
+  std::vector<vectors::Graph::Job> jobs;
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    if (search::Indexes* const indexes = indexes_of(database); indexes && indexes->has_graphs())
+      indexes->take_jobs(jobs);
+  if (jobs.empty()) return;
+  is_linking_ = true;
+  if (linking_loop_ == nullptr) linking_loop_ = &node_.env().start_worker("vectors");
+  linking_loop_->post([this, &main = node_.env().main_loop(), jobs = std::move(jobs)] {
+    for (const vectors::Graph::Job& job : jobs) job();
+    main.post([this] {
+      is_linking_ = false;
+      wants_linking_.store(true);
+    });
+  });
 }
 
 // A partition that is busy is left for a later turn, so that no worker waits for a long script.

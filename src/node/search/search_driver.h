@@ -1,5 +1,6 @@
 // SearchDriver: keeps the search indexes of a node up to date, builds new ones in the background,
-// and applies changes of their definitions.
+// and applies changes of their definitions. The graphs of vectors are linked on a thread of their
+// own, which is started with the first graph.
 //
 // Threads   As stated for each member.
 #pragma once
@@ -30,11 +31,14 @@ class SearchDriver {
   // These two functions must be called alone on the node. The second is for data that have just
   // been loaded, whose indexes refuse queries until they are complete.
   void merge(unsigned database, const search::Catalog& change, const search::Indexes::Merging& how);
-  void adopt(const search::Catalogs& catalogs);
+  void adopt(const search::Catalogs& catalogs,
+             const std::map<std::uint64_t, search::SavedGraphs>& graphs = {});
 
   // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
   bool on_turn(Worker& worker) {
-    return (has_work_.load() || (worker.number() == 0 && is_scanning_.load())) && do_work(worker);
+    return (has_work_.load() ||
+            (worker.number() == 0 && (is_scanning_.load() || wants_linking_.load()))) &&
+           do_work(worker);
   }
 
   search::Cursors& cursors() { return cursors_; }  // any thread
@@ -44,9 +48,14 @@ class SearchDriver {
   bool do_work(Worker& worker);
   void settle(search::Indexes& indexes, UnixMs now);
   bool scan(search::Indexes& indexes, UnixMs now, std::int64_t& work);
+  void begin_linking();
 
   Node& node_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
+  std::atomic<bool> wants_linking_ = false;
+  // These two belong to the main worker.
+  Loop* linking_loop_ = nullptr;
+  bool is_linking_ = false;
   search::Cursors cursors_;
   ShardLinks links_;
 };

@@ -69,11 +69,15 @@ void warn_of_changed_results(Node& node) {
 
 void DataLoader::adopt_rest(Node& node) {
   node.shared().functions.replace_by(functions_);
-  node.search().adopt(catalogs_);
+  node.search().adopt(catalogs_, std::exchange(graphs_, {}));
   if (site_ != nullptr) site_->on_snapshot(std::move(site_state_));
 }
 
 Result<> DataLoader::on_aux(Bytes key, Bytes value) {
+  if (const std::optional<std::uint64_t> database = persist::database_of_graphs(key)) {
+    graphs_[*database].add(value);
+    return {};
+  }
   if (key == persist::kAuxAncestry) origin_.ancestry = log::Ancestry::parse(value);
   if (key == persist::kAuxLastWrite) origin_.last_write = log::Position::parse(value);
   if (key == persist::kAuxWatched) origin_.was_watched = true;

@@ -22,6 +22,7 @@
 #include "node/logger.h"
 #include "node/storage/entry_maker.h"
 #include "scripts/function_libraries.h"
+#include "search/index/saved_graphs.h"
 #include "search/schema/changes.h"
 
 namespace banyan::node {
@@ -100,6 +101,7 @@ class DataLoader final : private persist::RdbSink {
   Origin origin_;
   scripts::FunctionLibraries functions_;
   search::Catalogs catalogs_;
+  std::map<std::uint64_t, search::SavedGraphs> graphs_;  // by database
   std::set<std::string> unknown_aux_;
 };
 

@@ -190,6 +190,21 @@ bool RdbWalk::write_site_state() {
   return true;
 }
 
+// Writes the next piece of a graph of vectors, as it is now and not as it was at the cut. Returns
+// false if there is nothing left to write.
+bool RdbWalk::write_graphs() {
+  if (!options_.with_keys || options_.only != nullptr || targets_.empty()) return false;
+  for (; graphs_database_ < announced_.size(); ++graphs_database_, graph_writer_ = {}) {
+    const search::Indexes* const indexes =
+        search::Indexes::of(keyspace_.database(graphs_database_));
+    const std::string field = indexes == nullptr ? "" : graph_writer_.next_field(*indexes);
+    if (field.empty()) continue;
+    walk_->locked([&] { persist::append_graph_field(chunks_.room(), graphs_database_, field); });
+    return true;
+  }
+  return false;
+}
+
 [[gnu::noinline]] bool RdbWalk::go_on(std::size_t& work) {
   if (!write_on(chunks_, *half_, half_progress_, work)) return false;
   half_ = nullptr;
@@ -280,7 +295,7 @@ bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
     if (delay != nullptr && delay->must_wait()) return false;
     if (write_kept()) continue;
     if (walk_->next_table() == nullptr) {
-      if (write_site_state()) continue;
+      if (write_site_state() || write_graphs()) continue;
       finish(worker);
       return false;
     }

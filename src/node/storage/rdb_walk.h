@@ -40,6 +40,7 @@
 #include "node/clients/worker.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/spool.h"
+#include "search/index/saved_graphs.h"
 
 namespace banyan::node {
 
@@ -117,6 +118,7 @@ class RdbWalk final : private store::SnapshotSink {
   void keep(unsigned database, store::Entry& entry);
   bool write_kept();
   bool write_site_state();
+  bool write_graphs();
   void select(std::string& out, unsigned database);
   void begin_entry(std::string& out, unsigned database, const store::Entry& entry);
   bool write(std::string& out, const store::Entry& entry, persist::ValueProgress& progress,
@@ -159,6 +161,8 @@ class RdbWalk final : private store::SnapshotSink {
   std::vector<RdbTarget*> targets_;
   std::uint64_t keys_total_ = 0;
   Instant next_release_{};
+  unsigned graphs_database_ = 0;  // whose graphs are written next
+  search::GraphWriter graph_writer_;
 };
 
 }  // namespace banyan::node

@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "data/persist/long_aux.h"
 #include "data/persist/owned_entry.h"
+#include "data/persist/saved_indexes.h"
 #include "data/persist/values.h"
 #include "programs/check/file_parts.h"
 
@@ -47,7 +48,7 @@ Result<> RdbCheck::on_aux(Bytes key, Bytes value) {
   if (key == "repl-offset") offset_ = parse_int(value).value_or(-1);
   if (key == persist::kAuxSite)
     console_.say("[offset {}] AUX FIELD {}, the state of an active site", loader_.offset(), key);
-  else if (key != persist::kAuxSiteContinued)
+  else if (key != persist::kAuxSiteContinued && !persist::database_of_graphs(key))
     console_.say("[offset {}] AUX FIELD {} = '{}'", loader_.offset(), key, value);
   return {};
 }

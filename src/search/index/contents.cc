@@ -17,7 +17,10 @@ Contents::Contents(const HashSecret& secret, OnNewTerm on_new_term)
 
 void Contents::set_definition(const Definition& definition) {
   definition_ = &definition;
-  while (fields_.size() < definition.fields.size()) fields_.emplace_back(secret_);
+  for (const Field& field : std::span(definition.fields).subspan(fields_.size())) {
+    OfField& its = fields_.emplace_back(secret_);
+    if (field.type == FieldType::vector) its.vectors.emplace(field.vector.graph);
+  }
 }
 
 std::uint32_t Contents::apply(const Edit& edit, const Captured& value) {
@@ -33,6 +36,8 @@ std::uint32_t Contents::apply(const Edit& edit, const Captured& value) {
     words = apply_words(edit, value.values);
   } else if (field.type == FieldType::tag) {
     apply_tags(edit, value.values);
+  } else if (field.type == FieldType::vector) {
+    edit.adds ? its.vectors->add(edit.doc, value.values) : its.vectors->remove(edit.doc);
   } else if (edit.adds) {
     numbers_.resize(value.values.size() / sizeof(double));
     std::memcpy(numbers_.data(), value.values.data(), value.values.size());
@@ -120,13 +125,21 @@ void Contents::enter(Dictionary& dictionary, const Edit& edit, std::vector<Occur
 }
 
 void Contents::clear_window(DocId number) {
-  for (OfField& field : fields_) field.numbers.clear_window(number);
+  for (OfField& field : fields_) {
+    field.numbers.clear_window(number);
+    if (field.vectors) field.vectors->clear_window(number);
+  }
 }
 
 void Contents::add_figures(Figures& figures) const {
   std::size_t records = words_.run_count() + stems_.run_count();
   std::size_t bytes = words_.memory_bytes() + stems_.memory_bytes();
   for (const OfField& field : fields_) {
+    if (field.vectors) {
+      const vectors::Graph& graph = field.vectors->graph();
+      figures.vector_bytes += static_cast<double>(field.vectors->memory_bytes());
+      if (graph.has_links()) figures.unlinked_vectors += static_cast<double>(graph.unlinked());
+    }
     records += field.tags.run_count();
     bytes +=
         field.tags.memory_bytes() + field.numbers.memory_bytes() + field.missing.memory_bytes();

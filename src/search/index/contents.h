@@ -11,6 +11,7 @@
 
 #include "search/index/sources.h"
 #include "search/index/stemmers.h"
+#include "search/index/vector_field.h"
 #include "search/postings/dictionary.h"
 #include "search/postings/numbers.h"
 #include "search/requests/parts.h"
@@ -40,6 +41,8 @@ class Contents {
   const Dictionary& tags(std::size_t field) const { return fields_[field].tags; }
   const Numbers& numbers(std::size_t field) const { return fields_[field].numbers; }
   const Postings& missing(std::size_t field) const { return fields_[field].missing; }
+  const VectorField& vectors(std::size_t field) const { return *fields_[field].vectors; }
+  VectorField& vectors(std::size_t field) { return *fields_[field].vectors; }
   void add_figures(Figures& figures) const;
 
  private:
@@ -48,6 +51,7 @@ class Contents {
     explicit OfField(const HashSecret& secret) : tags(secret, {}) {}
     Dictionary tags;
     Numbers numbers;
+    std::optional<VectorField> vectors;
     Postings missing{false};
   };
   // A term that lies in `texts_`, and where it stands in its field.

@@ -49,8 +49,8 @@ void Index::extend(std::shared_ptr<const Definition> definition) {
 
 void Index::capture(const store::Entry& entry, std::string& out) const {
   for (std::size_t i = 0; i < sources_.size(); ++i)
-    search::capture(sources_[i], definition_->fields[i].type, entry, out);
-  if (language_source_) search::capture(*language_source_, FieldType::text, entry, out);
+    search::capture(sources_[i], definition_->fields[i], entry, out);
+  if (language_source_) search::capture(*language_source_, Field(), entry, out);
 }
 
 void Index::read(Bytes captured, UnixMs as_of, Values& values) const {
@@ -78,6 +78,10 @@ bool Index::admits(const store::Entry& entry, const Values& values, UnixMs as_of
   ++failures_.failures;
   failures_.last_error =
       fmt::format("The value of '{}' does not suit a {} field", field.name, name_of(field.type));
+  if (field.type == FieldType::vector)
+    failures_.last_error += fmt::format(
+        ", which needs {} finite elements of the type {}", field.vector.graph.space.dimension,
+        vectors::kElementNames[std::to_underlying(field.vector.graph.space.element)]);
   failures_.last_error_key = entry.key().substr(0, 256);
   return false;
 }

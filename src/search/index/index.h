@@ -62,6 +62,13 @@ class Index {
 
   const DocumentTable& documents() const { return documents_; }
   const Contents& contents() const { return contents_; }
+  const Source& source(std::size_t field) const { return sources_[field]; }
+  // Calls visit(field, graph) for each field that has a graph with links.
+  template <class Visit>
+  void for_each_graph(const Visit& visit) {
+    for (const Field& field : definition_->fields)
+      if (field.has_graph()) visit(field, contents_.vectors(definition_->number_of(field)).graph());
+  }
   double mean_length() const;
   Figures figures() const;
 

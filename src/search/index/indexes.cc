@@ -44,10 +44,28 @@ std::vector<std::unique_ptr<Index>> Indexes::merge(const Catalog& change, const 
     }
     index = std::make_unique<Index>(entry.definition, keyspace_.secret());
     if (!wanted->skips_scan || !how.may_skip_scan) index->scan = {.allows_queries = allows_queries};
+    index->for_each_graph([&, &its_name = name](const Field& field, vectors::Graph& graph) {
+      if (const auto saved = how.graphs ? how.graphs->find(its_name, field.name) : nullptr)
+        graph.begin_loading(saved);
+    });
   }
   all_.clear();
-  for (const auto& [name, index] : by_name_) all_.push_back(index.get());
+  with_graphs_.clear();
+  for (const auto& [name, index] : by_name_) {
+    all_.push_back(index.get());
+    if (std::ranges::any_of(index->definition().fields, &Field::has_graph))
+      with_graphs_.push_back(index.get());
+  }
   return gone;
+}
+
+void Indexes::take_jobs(std::vector<vectors::Graph::Job>& jobs) {
+  const std::lock_guard lock(mutex_);
+  for (Index* const index : with_graphs_)
+    index->for_each_graph([&](const Field&, vectors::Graph& graph) {
+      if (!index->scan) graph.end_loading();
+      if (vectors::Graph::Job job = graph.next_job()) jobs.push_back(std::move(job));
+    });
 }
 
 // Returns null if no index covers the entry. Otherwise the key has a record afterwards.
@@ -217,6 +235,20 @@ const store::Entry* Indexes::entry_of(Bytes text) const {
   const store::Key key = keyspace_.key(text);
   const store::Table::Slot slot = tables_.table(key.table).find(key.text, key.hash);
   return slot ? slot.entry() : nullptr;
+}
+
+void Indexes::find_entries(std::span<const Bytes> texts, const store::Entry** entries) const {
+  std::vector<store::Key> keys;
+  keys.reserve(texts.size());
+  for (const Bytes text : texts) {
+    const store::Key& key = keys.emplace_back(keyspace_.key(text));
+    tables_.table(key.table).prefetch_bucket(key.hash);
+  }
+  for (const store::Key& key : keys) (void)tables_.table(key.table).prefetch_entry(key.hash);
+  for (const store::Key& key : keys) {
+    const store::Table::Slot slot = tables_.table(key.table).find(key.text, key.hash);
+    *entries++ = slot ? slot.entry() : nullptr;
+  }
 }
 
 Figures Indexes::figures_of(const Index& index) const {

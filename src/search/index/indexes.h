@@ -16,6 +16,7 @@
 #include <shared_mutex>
 
 #include "search/index/index.h"
+#include "search/index/saved_graphs.h"
 #include "search/schema/catalog.h"
 
 namespace banyan::search {
@@ -41,6 +42,7 @@ class Indexes final : public store::ValueObserver {
     std::set<std::string, std::less<>> new_names = {};
     bool may_skip_scan = false;
     UnixMs now = 0;
+    const SavedGraphs* graphs = nullptr;
   };
   // Returns the indexes that have gone, for the caller to free. Must be called alone on the node.
   std::vector<std::unique_ptr<Index>> merge(const Catalog& change, const Merging& how);
@@ -54,11 +56,17 @@ class Indexes final : public store::ValueObserver {
   // Continues the scans that are in this table, whose partition the caller holds.
   void scan_table(std::uint32_t table, UnixMs now, std::int64_t& work);
 
+  bool has_graphs() const { return !with_graphs_.empty(); }
+  // Appends the next job of each graph that has work. The jobs may run on any thread.
+  void take_jobs(std::vector<vectors::Graph::Job>& jobs);
+
   // The caller of the following functions holds all partitions, or reads them shared.
   // Brings the index up to date, and returns false if the work has not sufficed for that. The scan
   // counts only with `needs_scan`, or if it does not allow queries.
   bool prepare(Index& index, UnixMs now, std::int64_t& work, bool needs_scan = false);
   const store::Entry* entry_of(Bytes key) const;
+  // The same for several keys, which is faster. `entries` has a place for each.
+  void find_entries(std::span<const Bytes> keys, const store::Entry** entries) const;
   Figures figures_of(const Index& index) const;
   std::shared_mutex& mutex() const { return mutex_; }
 
@@ -94,7 +102,7 @@ class Indexes final : public store::ValueObserver {
   std::atomic<bool>& has_work_;
   Catalog catalog_;
   std::map<std::string, std::unique_ptr<Index>, std::less<>> by_name_;
-  std::vector<Index*> all_;
+  std::vector<Index*> all_, with_graphs_;
   std::vector<Pending> pending_;  // by partition
   std::array<std::atomic<std::uint64_t>, store::LockSet::kWords> unsettled_{};
   mutable std::shared_mutex mutex_;

@@ -10,6 +10,7 @@
 #include "data/store/key_expiries.h"
 #include "data/values/document_body.h"
 #include "data/values/hash_value.h"
+#include "data/vectors/elements.h"
 
 namespace banyan::search {
 namespace {
@@ -100,6 +101,16 @@ bool capture_json(documents::Value value, FieldType type, std::string& out, bool
   return true;
 }
 
+bool capture_vector(documents::Value value, const vectors::Space& space, std::string& out) {
+  if (value.is(JsonKind::null)) return true;
+  if (!value.is(JsonKind::array) || value.count() != space.dimension) return false;
+  for (const documents::Item& item : documents::Items(value))
+    if (!item.value.is(JsonKind::number) ||
+        !vectors::append_element(space.element, item.value.real(), out))
+      return false;
+  return true;
+}
+
 struct CaptureHead {
   UnixMs expiry = kNoExpiry;
   std::uint64_t size : 56 = 0;
@@ -142,21 +153,42 @@ Result<> check_paths(const Definition& definition) {
   return {};
 }
 
-void capture(const Source& source, FieldType type, const store::Entry& entry, std::string& out) {
+Bytes read_vectors(const Source& source, const vectors::Space& space, const store::Entry& entry,
+                   std::string& room) {
+  if (entry.type() == values::Type::hash) {
+    values::HashRoom digits;
+    const auto field = values::HashView(entry.body()).find(source.text(), digits);
+    CHECK(field.has_value());
+    return field->value.size() > sizeof digits ? field->value : Bytes(room = field->value);
+  }
+  room.clear();
+  const Result<json_path::Matches> matches = select(source.path(), entry);
+  CHECK(matches.has_value());
+  for (const json_path::Match& match : *matches) (void)capture_vector(match.value, space, room);
+  return room;
+}
+
+void capture(const Source& source, const Field& field, const store::Entry& entry,
+             std::string& out) {
+  const bool is_vector = field.type == FieldType::vector;
+  const vectors::Space& space = field.vector.graph.space;
   const std::size_t begin = out.size();
   CaptureHead head;
   pack_fixed(out, head);
   bool is_valid = true;
   if (entry.type() == values::Type::hash) {
     values::HashRoom room;
-    if (const auto field = values::HashView(entry.body()).find(source.text(), room)) {
-      head.expiry = field->expiry;
-      is_valid = capture_text(field->value, type, out);
+    if (const auto found = values::HashView(entry.body()).find(source.text(), room)) {
+      head.expiry = found->expiry;
+      is_valid = is_vector ? vectors::is_valid(space, found->value)
+                           : capture_text(found->value, field.type, out);
+      if (is_vector && is_valid) out += found->value;
     }
   } else {
     const Result<json_path::Matches> matches = select(source.path(), entry);
     is_valid = matches && std::ranges::all_of(*matches, [&](const json_path::Match& match) {
-                 return capture_json(match.value, type, out, false);
+                 return is_vector ? capture_vector(match.value, space, out)
+                                  : capture_json(match.value, field.type, out, false);
                });
   }
   head.size = (out.size() - begin - sizeof head) & ((std::uint64_t{1} << 56) - 1);

@@ -33,12 +33,17 @@ Result<> check_paths(const Definition& definition);
 struct Captured {
   enum class State : std::uint8_t { missing, present, invalid };
   State state = State::missing;
-  // Doubles for NUMERIC and GEO, and packed texts for the other types. A place is its geohash.
+  // Doubles for NUMERIC and GEO, vectors in a row for VECTOR, and packed texts for the other types.
+  // A place is its geohash.
   Bytes values = {};
   bool operator==(const Captured&) const = default;
 };
 
-void capture(const Source& source, FieldType type, const store::Entry& entry, std::string& out);
+// Returns the vectors of a key that is indexed with them. The result may lie in `room`.
+Bytes read_vectors(const Source& source, const vectors::Space& space, const store::Entry& entry,
+                   std::string& room);
+
+void capture(const Source& source, const Field& field, const store::Entry& entry, std::string& out);
 // Reads what capture() has written. A field that had expired before `as_of` is missing.
 Captured read_captured(Unpacker& in, UnixMs as_of);
 

@@ -22,15 +22,26 @@ Result<> Execution::begin(const Indexes& indexes, const Index& index) {
   const Definition& definition = index.definition();
   TRY_DO(settings_.permit(definition, false));
   hits_.reset();
+  nearest_.reset();
+  measures_.clear();
   watch_ = nullptr;
   TRY(request_, parse_request(views_of(words_), &definition));
   TRY(Query query, parse_query(request_, definition));
+  for (const Distance& each : request_.distances) {
+    TRY(const FieldVector vector,
+        find_vector(each.field, each.parameter, request_.options, definition));
+    measures_.emplace_back(indexes, index, vector);
+  }
+  if (request_.nearest) {
+    nearest_.emplace(indexes, index, std::move(query), request_, measures_, settings_.bytes_max);
+    return {};
+  }
   std::vector<Load> loads;
   if (request_.is_aggregation) loads = request_.loads;
   if (request_.sort_by && request_.count != 0 && sorted_numbers(index) == nullptr)
     loads = {*request_.sort_by};
   hits_.emplace(indexes, index, std::move(query), request_,
-                Loader(std::move(loads), definition.is_json), settings_.bytes_max);
+                Loader(indexes, index, std::move(loads), measures_), nullptr, settings_.bytes_max);
   return {};
 }
 
@@ -40,11 +51,23 @@ Result<> Execution::match(Indexes& indexes, Index& index, const Scope& scope, Un
   awaits_scan_ = !indexes.prepare(index, now, work);
   const std::shared_lock lock(indexes.mutex());
   if (!index.reports_to(watch_)) TRY_DO(begin(indexes, index));
-  TRY(const bool is_done, awaits_scan_ ? false : hits_->advance(watch_.get(), now, work));
+  TRY(const bool is_done, awaits_scan_ ? false
+                          : nearest_   ? nearest_->advance(watch_.get(), scope, now, work)
+                                       : hits_->advance(watch_.get(), now, work));
   if (!is_done) {
     if (watch_ == nullptr && !awaits_scan_) watch_ = index.begin_watch();
     return {};
   }
+  TRY_DO(nearest_ ? finish_nearest(indexes, index, now)
+                  : finish_matching(indexes, index, scope, now));
+  hits_.reset();
+  nearest_.reset();
+  watch_ = nullptr;
+  return {};
+}
+
+Result<> Execution::finish_matching(const Indexes& indexes, const Index& index, const Scope& scope,
+                                    UnixMs now) {
   std::vector<Hits::Hit>& hits = hits_->finish(scope, now);
   Found found{hits.size()};
   if (!request_.is_aggregation) {
@@ -57,8 +80,39 @@ Result<> Execution::match(Indexes& indexes, Index& index, const Scope& scope, Un
   }
   pipeline_.emplace(settings_.is_part ? request_.stages_of_shard() : request_.stages,
                     std::move(found), settings_.bytes_max);
-  hits_.reset();
-  watch_ = nullptr;
+  return {};
+}
+
+// The rows take the same way as those of several shards, unless they are in their final order.
+Result<> Execution::finish_nearest(const Indexes& indexes, const Index& index, UnixMs now) {
+  std::span<const Measure::Near> nearest = nearest_->found();
+  Found found{nearest.size()};
+  const bool is_final =
+      !settings_.is_part && !request_.is_aggregation && request_.is_sorted_by_nearness();
+  if (is_final) {
+    nearest = nearest.subspan(std::min(nearest.size(), request_.offset));
+    nearest = nearest.first(std::min(nearest.size(), request_.count));
+  }
+  std::vector<Load> loads = request_.loads;
+  if (request_.sort_by) {
+    loads.insert(loads.begin(), *request_.sort_by);
+    loads[0].slot = kSortSlot;
+  }
+  const Loader loader(indexes, index, std::move(loads), measures_);
+  std::size_t bytes = 0;
+  for (const Measure::Near& each : nearest) {
+    Row& row = found.rows.emplace_back();
+    loader.fill(row, each, now);
+    if (!request_.is_aggregation) {
+      row[kKeySlot] = Value::of_text(std::string(index.documents().at(each.doc).key()));
+      row[kScoreSlot] = Value::of_number(each.score);
+    }
+    bytes += memory_of(row);
+    if (bytes > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
+  }
+  pipeline_.emplace(
+      is_final || settings_.is_part ? std::vector<Stage>() : request_.stages_of_coordinator(),
+      std::move(found), settings_.bytes_max);
   return {};
 }
 
@@ -104,7 +158,7 @@ Result<Found> Execution::select_best(const Indexes& indexes, const Index& index,
     });
   }
   Found found{hits.size()};
-  const Loader loader(request_.loads, index.definition().is_json);
+  const Loader loader(indexes, index, request_.loads, measures_);
   std::size_t bytes = 0;
   for (std::size_t i = settings_.is_part ? 0 : request_.offset; i < end; ++i) {
     const Bytes key = index.documents().at(hits[i].doc).key();
@@ -112,7 +166,7 @@ Result<Found> Execution::select_best(const Indexes& indexes, const Index& index,
     row[kKeySlot] = Value::of_text(std::string(key));
     row[kScoreSlot] = Value::of_number(hits[i].score);
     row[kSortSlot] = sort_key(hits[i]);
-    loader.fill(row, indexes, key, hits[i].score, now);
+    loader.fill(row, {NAN, hits[i].doc, hits[i].score}, now);
     bytes += memory_of(row);
     if (bytes > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
   }

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "search/coordinator/coordinator.h"
-#include "search/matching/hits.h"
+#include "search/matching/nearest.h"
 
 namespace banyan::search {
 
@@ -39,6 +39,9 @@ class Execution {
   Result<> begin(const Indexes& indexes, const Index& index);
   Result<> match(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
                  std::int64_t& work);
+  Result<> finish_matching(const Indexes& indexes, const Index& index, const Scope& scope,
+                           UnixMs now);
+  Result<> finish_nearest(const Indexes& indexes, const Index& index, UnixMs now);
   Result<Found> select_best(const Indexes& indexes, const Index& index,
                             std::vector<Hits::Hit>& hits, UnixMs now);
   const Numbers* sorted_numbers(const Index& index) const;
@@ -47,7 +50,9 @@ class Execution {
   const Settings settings_;
   Request request_;
   std::shared_ptr<Watch> watch_;  // only between slices
-  std::optional<Hits> hits_;
+  std::deque<Measure> measures_;  // of the request's distances
+  std::optional<Hits> hits_;      // unless the request has a KNN clause
+  std::optional<NearestSearch> nearest_;
   std::optional<Pipeline> pipeline_;
   bool awaits_scan_ = false;
 };

@@ -7,35 +7,47 @@ constexpr std::int64_t kWorkOfWindow = 40, kWorkOfLoading = 60;
 
 bool needs_scores(const Request& request) {
   if (!request.is_aggregation)
-    return request.count != 0 && (request.with_scores || !request.sort_by);
+    return request.count != 0 && (request.with_scores || (!request.sort_by && !request.nearest));
   return std::ranges::count(request.loads, Load::Kind::score, &Load::kind) > 0;
 }
 
 }  // namespace
 
-Loader::Loader(std::vector<Load> loads, bool is_json) : loads_(std::move(loads)) {
-  for (const Load& load : loads_) sources_.emplace_back(load.path, is_json);
+Loader::Loader(const Indexes& indexes, const Index& index, std::vector<Load> loads,
+               const std::deque<Measure>& measures)
+    : indexes_(indexes), index_(index), measures_(measures), loads_(std::move(loads)) {
+  for (const Load& load : loads_) sources_.emplace_back(load.path, index.definition().is_json);
 }
 
-void Loader::fill(Row& row, const Indexes& indexes, Bytes key, double score, UnixMs now) const {
+void Loader::fill(Row& row, const Measure::Near& found, UnixMs now) const {
   if (loads_.empty()) return;
-  const store::Entry* const entry = indexes.entry_of(key);
-  CHECK(entry != nullptr);
+  const store::Entry* entry = nullptr;
   row.reserve(loads_.back().slot + 1);
-  for (std::size_t i = 0; i < loads_.size(); ++i)
-    set_cell(row, loads_[i].slot,
-             loads_[i].kind == Load::Kind::score ? Value::of_number(score)
-                                                 : sources_[i].load(loads_[i], *entry, now));
+  for (std::size_t i = 0; i < loads_.size(); ++i) {
+    const Load& load = loads_[i];
+    if (load.kind == Load::Kind::score) {
+      set_cell(row, load.slot, Value::of_number(found.score));
+    } else if (load.kind == Load::Kind::distance) {
+      const double distance = load.distance == 0 && !std::isnan(found.distance)
+                                  ? found.distance
+                                  : measures_[load.distance].distance(found.doc);
+      if (!std::isnan(distance)) set_cell(row, load.slot, Value::of_number(distance));
+    } else {
+      if (entry == nullptr) entry = indexes_.entry_of(index_.documents().at(found.doc).key());
+      CHECK(entry != nullptr);
+      set_cell(row, load.slot, sources_[i].load(load, *entry, now));
+    }
+  }
 }
 
 Hits::Hits(const Indexes& indexes, const Index& index, Query query, const Request& request,
-           Loader loader, std::size_t bytes_max)
-    : indexes_(indexes),
-      index_(index),
+           Loader loader, const Measure* measure, std::size_t bytes_max)
+    : index_(index),
       request_(request),
       loader_(std::move(loader)),
+      measure_(measure),
       wants_scores_(needs_scores(request)),
-      plan_(index, std::move(query), request.options),
+      plan_(indexes, index, std::move(query), request.options),
       bytes_max_(bytes_max) {}
 
 Result<bool> Hits::advance(Watch* changes, UnixMs now, std::int64_t& work) {
@@ -63,6 +75,20 @@ Result<bool> Hits::advance(Watch* changes, UnixMs now, std::int64_t& work) {
     visit(base, candidates, now, work);
   }
   return too_much_memory(bytes_max_);
+}
+
+Result<std::optional<std::size_t>> Hits::estimate(std::int64_t work) {
+  TRY(const bool is_expanded, plan_.expand(work));
+  if (!is_expanded) return std::nullopt;
+  built_ = plan_.build();
+  return built_.root->estimate;
+}
+
+const std::vector<Hits::Hit>& Hits::among(std::vector<DocId> documents, UnixMs now) {
+  if (std::exchange(next_, kNoDoc) != 0) built_ = plan_.build();  // matchers only move forward
+  hits_.clear();
+  revisit(documents, now);
+  return hits_;
 }
 
 // This work is not limited, or a query could fall behind the writers for ever. It is less than the
@@ -104,9 +130,18 @@ void Hits::visit(DocId base, Window candidates, UnixMs now, std::int64_t& work) 
     work -= is_scored ? 3 : 1;
     if (request_.keys && !request_.keys->contains(documents.at(doc).key())) return;
     const double score = is_scored ? scores[offset] * documents.scores.get(doc) : 0;
+    if (measure_ != nullptr) {
+      if (const DocId ahead = matches.next(offset + 1); ahead != kWindowSize)
+        measure_->prefetch_codes(base + ahead);
+      work -= measure_->work_of_bound();
+      const double bound = measure_->bound(doc);
+      if (std::isnan(bound)) return;
+      hits_.push_back({doc, static_cast<std::uint32_t>(bounds_.size()), score});
+      return bounds_.push_back(bound);
+    }
     hits_.push_back({doc, static_cast<std::uint32_t>(rows_.size()), score});
     if (loader_.is_empty() || bytes_ > bytes_max_) return;
-    loader_.fill(rows_.emplace_back(), indexes_, documents.at(doc).key(), score, now);
+    loader_.fill(rows_.emplace_back(), {NAN, doc, score}, now);
     const std::size_t bytes = memory_of(rows_.back());
     bytes_ += bytes;
     work -= kWorkOfLoading + static_cast<std::int64_t>(bytes / 4);
@@ -122,9 +157,7 @@ std::vector<Hits::Hit>& Hits::finish(const Scope& scope, UnixMs now) {
   for (std::size_t i = 0; i < hits_.size(); ++i) {
     const DocId doc = hits_[i].doc;
     if (doc < has_changed.size() && has_changed[doc] && i < valid_from_[doc]) continue;
-    if (const UnixMs expiry = documents.expiries.get(doc); expiry != kNoExpiry && expiry < now)
-      continue;
-    if (scope.slot_count == 0 || documents.at(doc).is_within(scope)) hits_[kept++] = hits_[i];
+    if (is_visible(documents, doc, scope, now)) hits_[kept++] = hits_[i];
   }
   hits_.resize(kept);
   return hits_;

@@ -159,6 +159,27 @@ class TestedNumbers final : public Matcher {
   const std::int64_t work_of_test_;
 };
 
+class TestedDistances final : public Matcher {
+ public:
+  TestedDistances(const Measure& measure, double radius) : measure_(measure), radius_(radius) {
+    estimate = measure.vector_count();
+  }
+
+  DocId skip(DocId from) override { return from; }
+  void match(DocId base, const Window& candidates, Window& matches, std::int64_t& work) override {
+    candidates.for_each([&](DocId offset) {
+      work -= measure_.work_of_bound();
+      if (!(measure_.bound(base + offset) <= radius_)) return;
+      work -= measure_.work_of_distance();
+      if (measure_.distance(base + offset) <= radius_) matches.add(offset);
+    });
+  }
+
+ private:
+  const Measure& measure_;
+  const double radius_;
+};
+
 using Intervals = std::vector<std::pair<double, double>>;
 
 // `intervals` contain all values that pass the test, and perhaps others.
@@ -222,6 +243,24 @@ std::unique_ptr<Matcher> match_numbers(const Index& index, const Query& query,
     return geo::is_within(circle, geo::point_of(place), distance);
   };
   return list_or_test(index, query, intervals, is_inside, listed_max);
+}
+
+// The walk is widened until at least half of what it finds lies beyond the radius and its margin.
+std::unique_ptr<Matcher> match_distances(const Measure& measure, const Query& query,
+                                         std::size_t listed_max) {
+  const double radius = query.high, with_margin = radius + std::abs(radius) * query.low;
+  for (std::size_t width = 64; width <= listed_max; width *= 4) {
+    const auto found = measure.walk(width, {}, measure.bounds_at_once());
+    if (!found) break;
+    const auto is_beyond = [&](const Measure::Near& each) { return each.distance > with_margin; };
+    if (std::cmp_less(2 * std::ranges::count_if(*found, is_beyond), width)) continue;
+    std::vector<DocId> listed;
+    for (const Measure::Near& each : *found)
+      if (each.distance <= radius && measure.distance(each.doc) <= radius)
+        listed.push_back(each.doc);
+    return std::make_unique<ListedDocuments>(std::move(listed));
+  }
+  return std::make_unique<TestedDistances>(measure, radius);
 }
 
 }  // namespace banyan::search

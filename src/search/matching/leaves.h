@@ -1,11 +1,11 @@
-// The matchers that read an index: words, tags, ranges and circles.
+// The matchers that read an index: words, tags, ranges, circles and distances.
 //
 // Threads   See matcher.h.
 #pragma once
 
 #include "search/index/index.h"
 #include "search/matching/matcher.h"
-#include "search/query/query.h"
+#include "search/matching/measure.h"
 
 namespace banyan::search {
 
@@ -19,5 +19,9 @@ std::unique_ptr<Matcher> match_word(const Index& index, const Postings& postings
 // then reduced by their number. Otherwise the matcher tests each candidate.
 std::unique_ptr<Matcher> match_numbers(const Index& index, const Query& query,
                                        std::size_t& listed_max);
+// Lists the documents that the graph finds within the radius. If there is no graph, or if they are
+// more than `listed_max`, the matcher tests each candidate.
+std::unique_ptr<Matcher> match_distances(const Measure& measure, const Query& query,
+                                         std::size_t listed_max);
 
 }  // namespace banyan::search

@@ -10,6 +10,7 @@ namespace {
 
 // All ranges of a query together list at most so many documents.
 constexpr std::size_t kListedDocumentsMax = 16384;
+constexpr std::size_t kWalkedDocumentsMax = 1024;  // for one vector range
 
 // Returns the beginning that all words of a pattern share.
 Bytes fixed_beginning(const Query& pattern) {
@@ -20,13 +21,16 @@ Bytes fixed_beginning(const Query& pattern) {
 
 bool concerns_numbers(const Query& query) {
   return query.kind == Query::Kind::range || query.kind == Query::Kind::radius ||
+         query.kind == Query::Kind::vector_range ||
          std::ranges::any_of(query.children, concerns_numbers);
 }
 
 }  // namespace
 
-QueryPlan::QueryPlan(const Index& index, Query query, const QueryOptions& options)
-    : index_(index),
+QueryPlan::QueryPlan(const Indexes& indexes, const Index& index, Query query,
+                     const QueryOptions& options)
+    : indexes_(indexes),
+      index_(index),
       query_(std::move(query)),
       language_(options.language.empty() ? index.definition().language : options.language) {
   find_patterns(query_);
@@ -146,6 +150,15 @@ std::unique_ptr<Matcher> QueryPlan::build(const Query& query, std::size_t bound)
     case Query::Kind::missing:
       records_ += documents;
       return match_tag(index_.contents().missing(*query.field));
+    case Query::Kind::vector_range: {
+      const Measure& measure =
+          measures_.try_emplace(&query, indexes_, index_, FieldVector{*query.field, query.text})
+              .first->second;
+      children.push_back(
+          match_distances(measure, query, std::min(kWalkedDocumentsMax, bound / 16)));
+      records_ += children[0]->estimate * static_cast<std::size_t>(measure.work_of_distance());
+      break;
+    }
     case Query::Kind::range:
     case Query::Kind::radius: {
       // Listing and sorting a document costs about as much as testing sixteen.

@@ -9,9 +9,8 @@
 // Failure      Patterns that stand for too many words are an error.
 #pragma once
 
-#include "search/index/index.h"
 #include "search/matching/matcher.h"
-#include "search/query/query.h"
+#include "search/matching/measure.h"
 
 namespace banyan::search {
 
@@ -19,7 +18,7 @@ inline constexpr std::size_t kExpansionsMax = 100'000;
 
 class QueryPlan {
  public:
-  QueryPlan(const Index& index, Query query, const QueryOptions& options);
+  QueryPlan(const Indexes& indexes, const Index& index, Query query, const QueryOptions& options);
   QueryPlan(const QueryPlan&) = delete;
   QueryPlan& operator=(const QueryPlan&) = delete;
 
@@ -52,12 +51,14 @@ class QueryPlan {
   void add_stems(Matchers& to, const Query& word);
   const Dictionary& dictionary_of(const Query& query) const;
 
+  const Indexes& indexes_;
   const Index& index_;
   const Query query_;
   const std::string language_;
   Stemmers stemmers_;
   std::vector<Expansion> expansions_;
   std::map<const Query*, std::size_t> expansion_of_;
+  std::map<const Query*, Measure> measures_;  // of the vector ranges
   std::size_t expanded_ = 0, term_count_ = 0;
   // While the matchers are built.
   std::size_t listed_max_ = 0, records_ = 0;

@@ -6,11 +6,14 @@
 
 #include "base/number.h"
 #include "commands/collections/geo_cell.h"
+#include "data/vectors/elements.h"
 
 namespace banyan::search {
 namespace {
 
 using TokenKind = Token::Kind;
+
+constexpr std::size_t kVectorRangesMax = 64;
 
 std::unexpected<Error> needs_index_empty() {
   return fail_as_redis(
@@ -178,7 +181,8 @@ Result<Query> Operands::parse_tags(const Token& name) {
 }
 
 Result<Query> Operands::parse_brackets(const Token& name) {
-  for (const Bytes word : {"VECTOR_RANGE", "WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"})
+  if (equals_ignoring_case(lexer_.peek().text, "VECTOR_RANGE")) return parse_vector_range(name);
+  for (const Bytes word : {"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"})
     if (equals_ignoring_case(lexer_.peek().text, word)) return unsupported(word);
   const bool excludes_low = lexer_.take("(");
   TRY(const double low, take_number());
@@ -213,6 +217,46 @@ Result<Query> Operands::parse_radius(const Token& name, double longitude, double
                .low = longitude,
                .high = latitude,
                .metres = std::min(radius * found->second, 4e7)};
+}
+
+Result<Query> Operands::parse_vector_range(const Token& name) {
+  (void)lexer_.take();
+  TRY(const double radius, take_number());
+  if (lexer_.peek().kind != TokenKind::parameter) return syntax_error();
+  TRY(const FieldVector found,
+      find_vector(unescaped(name.text), lexer_.take().text, options_, definition_));
+  TRY_DO(expect("]"));
+  const VectorOptions& options = definition_.fields[found.field].vector;
+  if (radius < 0 && options.graph.space.metric != vectors::Metric::inner_product)
+    return fail("the radius of VECTOR_RANGE must not be negative");
+  if (++vector_ranges_ > kVectorRangesMax)
+    return fail(fmt::format("a query may have at most {} vector ranges", kVectorRangesMax));
+  return Query{.kind = Query::Kind::vector_range,
+               .text = std::string(found.vector),
+               .field = found.field,
+               .low = options.epsilon,
+               .high = radius};
+}
+
+Result<FieldVector> find_vector(Bytes field, Bytes parameter, const QueryOptions& options,
+                                const Definition& definition) {
+  const Field* const found = definition.find(field);
+  if (found == nullptr || found->type != FieldType::vector)
+    return fail_as_redis(fmt::format("{} near {}",
+                                     found == nullptr ? "Unknown field" : "Expected a VECTOR field",
+                                     field.substr(0, 64)));
+  const auto value = options.parameters.find(parameter);
+  if (value == options.parameters.end())
+    return fail_as_redis(fmt::format("No such parameter `{}`", parameter.substr(0, 64)));
+  const vectors::Space& space = found->vector.graph.space;
+  if (value->second.size() != space.vector_bytes())
+    return fail_as_redis(fmt::format(
+        "Error parsing vector similarity query: query vector blob size ({}) does not match index's "
+        "expected size ({}).",
+        value->second.size(), space.vector_bytes()));
+  if (!vectors::is_valid(space, value->second))
+    return fail("the vector of the query has an element that is infinite or not a number");
+  return FieldVector{definition.number_of(*found), value->second};
 }
 
 Result<Query> Operands::parse_comparison(const Token& name, Bytes comparison) {

@@ -6,8 +6,8 @@
 // Threads      None.
 #pragma once
 
-#include "search/query/lexer.h"
 #include "search/query/query.h"
+#include "search/text/lexer.h"
 
 namespace banyan::search {
 
@@ -43,12 +43,13 @@ class Operands {
   Parsed parse_phrase(const Token& token, const TextFields& fields);
   Result<Query> parse_tag(const Field& field);
   Result<Query> parse_radius(const Token& name, double longitude, double latitude);
+  Result<Query> parse_vector_range(const Token& name);
   bool is_stop_word(Bytes word) const;
 
   Lexer& lexer_;
   const QueryOptions& options_;
   const Definition& definition_;
-  std::size_t parts_ = 0;
+  std::size_t parts_ = 0, vector_ranges_ = 0;
 };
 
 }  // namespace banyan::search

@@ -143,7 +143,6 @@ class QueryParser {
   }
 
   Result<> parse_attributes(Query& query) {
-    if (lexer_.peek().is("[")) return unsupported("KNN");
     TRY_DO(operands_.expect("{"));
     while (!lexer_.take("}")) {
       if (lexer_.peek().kind != Token::Kind::parameter) return operands_.syntax_error();
@@ -164,7 +163,13 @@ class QueryParser {
       if (name == "slop" && number >= 0) query.slop = static_cast<std::uint32_t>(number);
       return {};
     }
+    if (query.kind == Kind::vector_range && name == "epsilon") {
+      TRY(query.low, operands_.take_number());
+      return query.low > 0 ? Result<>() : fail("the attribute $epsilon must be above 0");
+    }
     TRY(const std::string word, operands_.take_value());
+    // The request has already noted this name (vector_clauses.h).
+    if (query.kind == Kind::vector_range && name == "yield_distance_as") return {};
     const bool is_true = word == "1" || equals_ignoring_case(word, "true");
     if (name != "inorder" && (name != "phonetic" || is_true))
       return unsupported(fmt::format("the attribute ${}", name));

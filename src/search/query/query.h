@@ -27,6 +27,7 @@ struct Query {
     pattern,  // all words or tags that `text` matches
     range,
     radius,
+    vector_range,  // `text` is the vector, `high` the radius and `low` EPSILON
     missing
   };
   enum class Form : std::uint8_t { prefix, suffix, infix, wildcard, fuzzy };
@@ -50,6 +51,14 @@ struct Query {
   bool is_in_order = false;
   std::vector<Query> children = {};
 };
+
+// The vector that a clause names, and the number of its field.
+struct FieldVector {
+  std::size_t field;
+  Bytes vector;  // it lies in the options
+};
+Result<FieldVector> find_vector(Bytes field, Bytes parameter, const QueryOptions& options,
+                                const Definition& definition);
 
 Result<Query> parse_query(const Request& request, const Definition& definition);
 

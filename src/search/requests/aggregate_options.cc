@@ -13,7 +13,10 @@ class AggregationParser {
   AggregationParser(Request& request, Arguments& arguments, const Definition* definition)
       : request_(request), arguments_(arguments), definition_(definition) {}
 
+  // The distance of a KNN clause thus gets the slot 0.
   Result<> parse() {
+    for (const Distance& each : request_.distances)
+      TRY_DO(add_load(each.name, *load_of_distance(each.name, request_)));
     while (!arguments_.is_at_end()) {
       TRY_DO(parse_step());
       if (request_.stages.size() > kStagesMax || request_.columns.size() > kColumnsMax)

@@ -43,10 +43,29 @@ void write_rule(resp::ReplyWriter& reply, const Definition& definition) {
   if (!definition.score_field.empty()) map.member("score_field").bulk(definition.score_field);
 }
 
+void write_vector_options(resp::ReplyWriter& reply, const VectorOptions& options) {
+  const auto text = [&](Bytes name, Bytes value) { reply.simple(name), reply.simple(value); };
+  const auto count = [&](Bytes name, std::uint32_t value) {
+    reply.simple(name), reply.integer(value);
+  };
+  const vectors::Space& space = options.graph.space;
+  text("algorithm", options.is_flat() ? "FLAT" : "HNSW");
+  text("data_type", vectors::kElementNames[std::to_underlying(space.element)]);
+  count("dim", space.dimension);
+  text("distance_metric", vectors::kMetricNames[std::to_underlying(space.metric)]);
+  if (options.is_flat()) return;
+  count("M", options.graph.links);
+  count("ef_construction", options.graph.build_width);
+  count("ef_runtime", options.extra_width);
+}
+
 // In RESP2, the flags follow the pairs as single words.
 void write_attribute(resp::ReplyWriter& reply, const Field& field) {
   const std::vector<Bytes> flags = field.flags();
-  const std::size_t pairs = field.type <= FieldType::tag ? 4 : 3;
+  const std::size_t pairs = field.type <= FieldType::tag      ? 4
+                            : field.type != FieldType::vector ? 3
+                            : field.vector.is_flat()          ? 7
+                                                              : 10;
   const bool is_map = reply.protocol() == resp::Protocol::resp3;
   is_map ? reply.map(pairs + 1) : reply.array(2 * pairs + flags.size());
   reply.simple("identifier");
@@ -61,6 +80,8 @@ void write_attribute(resp::ReplyWriter& reply, const Field& field) {
   } else if (field.type == FieldType::tag) {
     reply.simple("SEPARATOR");
     reply.bulk({&field.separator, field.separator == 0 ? 0U : 1U});
+  } else if (field.type == FieldType::vector) {
+    write_vector_options(reply, field.vector);
   }
   if (is_map) {
     reply.simple("flags");
@@ -76,7 +97,7 @@ void write_sizes(MapWriter& map, const Figures& figures) {
   map.count("num_terms", figures.terms);
   map.count("num_records", figures.records);
   map.megabytes("inverted_sz_mb", figures.posting_bytes);
-  map.megabytes("vector_index_sz_mb", 0);
+  map.megabytes("vector_index_sz_mb", figures.vector_bytes);
   map.count("total_inverted_index_blocks", 0);
   map.megabytes("offset_vectors_sz_mb", 0);
   map.megabytes("doc_table_size_mb", figures.document_bytes);
@@ -106,7 +127,9 @@ void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Fig
   map.member("cursor_stats").map(0);
   if (definition.stop_words != StopWords::english())
     map.texts("stopwords_list", definition.stop_words.words());
-  map.megabytes("total_index_memory_sz_mb", figures.posting_bytes + figures.document_bytes);
+  map.megabytes("total_index_memory_sz_mb",
+                figures.posting_bytes + figures.document_bytes + figures.vector_bytes);
+  map.count("unlinked_vectors", figures.unlinked_vectors);
   MapWriter errors(map.member("Index Errors"));
   errors.count("indexing failures", figures.failures);
   const bool has_failed = !figures.last_error.empty();

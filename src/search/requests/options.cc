@@ -59,6 +59,12 @@ Load load_of(Bytes name, const Definition* definition) {
   return {.path = field->path, .is_number = field->type == FieldType::numeric};
 }
 
+std::optional<Load> load_of_distance(Bytes name, const Request& request) {
+  for (std::size_t i = 0; i < request.distances.size(); ++i)
+    if (request.distances[i].name == name) return Load{.kind = Load::Kind::distance, .distance = i};
+  return std::nullopt;
+}
+
 std::unexpected<Error> unknown_property(Bytes name) {
   return fail_as_redis(fmt::format("Property `{}` not loaded nor in schema", name.substr(0, 128)));
 }

@@ -12,6 +12,8 @@ Result<> parse_shared_option(Request& request, Arguments& arguments);
 
 // A name that is not in the schema is taken for a path.
 Load load_of(Bytes name, const Definition* definition);
+// Returns nullopt unless the query has given this name to a distance.
+std::optional<Load> load_of_distance(Bytes name, const Request& request);
 std::unexpected<Error> unknown_property(Bytes name);
 inline Bytes without_at_sign(Bytes name) { return name.substr(name.starts_with('@') ? 1 : 0); }
 

@@ -4,9 +4,10 @@ namespace banyan::search {
 namespace {
 
 constexpr std::uint64_t kPartFormat = 1;
-constexpr double Figures::*kSummedFigures[] = {&Figures::documents,      &Figures::terms,
-                                               &Figures::records,        &Figures::posting_bytes,
-                                               &Figures::document_bytes, &Figures::failures};
+constexpr double Figures::*kSummedFigures[] = {
+    &Figures::documents,     &Figures::terms,           &Figures::records,
+    &Figures::posting_bytes, &Figures::document_bytes,  &Figures::failures,
+    &Figures::vector_bytes,  &Figures::unlinked_vectors};
 using SlotBytes = std::array<char, kClusterSlots / 8>;
 
 void pack_slots(std::string& out, const Slots& slots) {

@@ -42,7 +42,7 @@ struct Part {
 // What FT.INFO reports of one index. A part carries it as its only row.
 struct Figures {
   double documents = 0, terms = 0, records = 0, posting_bytes = 0, document_bytes = 0;
-  double failures = 0, scanned_share = 1;
+  double failures = 0, scanned_share = 1, vector_bytes = 0, unlinked_vectors = 0;
   std::string last_error = {}, last_error_key = {};
 
   Row as_row() const;

@@ -12,7 +12,14 @@ std::size_t count_row_stages(const std::vector<Stage>& stages) {
 
 }  // namespace
 
+bool Request::is_sorted_by_nearness() const {
+  return nearest && (!sort_by || (sort_by->kind == Load::Kind::distance && sort_by->distance == 0 &&
+                                  !is_descending));
+}
+
+// The nearest documents of all shards must be known before any other stage runs.
 std::vector<Stage> Request::stages_of_shard() const {
+  if (nearest) return {};
   const std::size_t end = count_row_stages(stages);
   std::vector<Stage> part(stages.begin(), stages.begin() + static_cast<std::ptrdiff_t>(end));
   if (end < stages.size() && stages[end].kind == Stage::Kind::arrange) {
@@ -23,10 +30,20 @@ std::vector<Stage> Request::stages_of_shard() const {
 }
 
 std::vector<Stage> Request::stages_of_coordinator() const {
-  if (is_aggregation)
-    return {stages.begin() + static_cast<std::ptrdiff_t>(count_row_stages(stages)), stages.end()};
-  const SortKey key = sort_by ? SortKey{kSortSlot, is_descending} : SortKey{kScoreSlot, true};
-  return {{.kind = Stage::Kind::arrange, .keys = {key}, .offset = offset, .count = count}};
+  std::vector<Stage> all;
+  if (nearest)
+    all.push_back({.kind = Stage::Kind::arrange,
+                   .keys = {{nearest->slot}},
+                   .count = nearest->count,
+                   .sets_total = true});
+  const auto done = static_cast<std::ptrdiff_t>(nearest ? 0 : count_row_stages(stages));
+  all.insert(all.end(), stages.begin() + done, stages.end());
+  if (is_aggregation) return all;
+  const SortKey key = sort_by   ? SortKey{kSortSlot, is_descending}
+                      : nearest ? SortKey{nearest->slot}
+                                : SortKey{kScoreSlot, true};
+  all.push_back({.kind = Stage::Kind::arrange, .keys = {key}, .offset = offset, .count = count});
+  return all;
 }
 
 }  // namespace banyan::search

@@ -20,11 +20,26 @@ inline constexpr std::size_t kStagesMax = 256, kColumnsMax = 4096;
 
 struct Load {
   // `everything` gives a list of all names and values.
-  enum class Kind : std::uint8_t { field, key, score, everything };
+  enum class Kind : std::uint8_t { field, key, score, everything, distance };
   Kind kind = Kind::field;
   std::string path = {};
   bool is_number = false, is_folded = false;
   std::size_t slot = 0;
+  std::size_t distance = 0;  // its number in Request::distances
+};
+
+// The distance of a document from the vector of a clause, under a name that the query gives it.
+struct Distance {
+  std::string name, field;
+  std::string parameter;  // the name of the one that holds the vector
+};
+
+// A KNN clause. Its distance is the first of the request.
+struct Nearest {
+  std::size_t count = 0;
+  std::optional<std::size_t> extra_width = {};  // EF_RUNTIME
+  bool avoids_graph = false;
+  std::size_t slot = 0;  // of the distance
 };
 
 struct Column {
@@ -53,6 +68,8 @@ struct Request {
   QueryOptions options = {};
   std::optional<std::set<std::string, std::less<>>> keys = {};  // INKEYS
   std::optional<std::chrono::milliseconds> timeout = {};
+  std::optional<Nearest> nearest = {};  // the queries are then its filter
+  std::vector<Distance> distances = {};
 
   std::vector<Load> loads = {};
   std::vector<Column> columns = {};
@@ -68,6 +85,8 @@ struct Request {
   std::size_t cursor_count = 0;  // 0 means that there is no cursor
   std::chrono::milliseconds cursor_idle_max{300'000};
 
+  // Whether FT.SEARCH returns the nearest documents in the order of their distances.
+  bool is_sorted_by_nearness() const;
   // The stages that each shard runs, and those that the coordinator then runs on all their rows.
   std::vector<Stage> stages_of_shard() const;
   std::vector<Stage> stages_of_coordinator() const;

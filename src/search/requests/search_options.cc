@@ -25,6 +25,9 @@ Result<> parse_sorting(Request& request, Arguments& arguments, const Definition*
   TRY(const Bytes word, arguments.text());
   request.is_descending = arguments.take_any({"ASC", "DESC"}) == "DESC";
   const Bytes name = without_at_sign(word);
+  request.sort_field.reset();
+  request.sort_by = load_of_distance(name, request);
+  if (request.sort_by) return {};
   request.sort_by = load_of(name, definition);
   if (definition == nullptr) return {};
   const Field* const field = definition->find(name);
@@ -49,6 +52,24 @@ void add_returned(Request& request, Bytes name, Load load) {
   request.columns.push_back({std::string(name), load.slot, load.kind == Load::Kind::everything});
   load.is_number = false;  // a number is returned as it was written
   request.loads.push_back(std::move(load));
+}
+
+void add_content(Request& request, const std::optional<std::vector<NamedPath>>& returned,
+                 const Definition* definition) {
+  const auto add = [&](Bytes path, Bytes name) {
+    add_returned(request, name,
+                 load_of_distance(path, request).value_or(load_of(path, definition)));
+  };
+  if (returned) {
+    for (const auto& [path, name] : *returned) add(path, name);
+    return;
+  }
+  for (const Distance& distance : request.distances) add(distance.name, distance.name);
+  if (request.sort_field) {
+    const Bytes name = definition->fields[*request.sort_field].name;
+    add(name, name);
+  }
+  add_returned(request, "", {Load::Kind::everything});
 }
 
 }  // namespace
@@ -79,17 +100,10 @@ Result<> parse_search(Request& request, Arguments& arguments, const Definition* 
     }
   }
   if (returned && returned->empty()) request.with_content = false;
-  if (!request.with_content) return {};
-  if (returned) {
-    for (const auto& [path, name] : *returned)
-      add_returned(request, name, load_of(path, definition));
-    return {};
-  }
-  if (request.sort_field) {
-    const Bytes name = definition->fields[*request.sort_field].name;
-    add_returned(request, name, load_of(name, definition));
-  }
-  add_returned(request, "", {Load::Kind::everything});
+  if (request.with_content) add_content(request, returned, definition);
+  if (!request.nearest) return {};
+  request.nearest->slot = kFirstReturnedSlot + request.loads.size();
+  request.loads.push_back({.kind = Load::Kind::distance, .slot = request.nearest->slot});
   return {};
 }
 

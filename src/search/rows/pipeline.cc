@@ -37,7 +37,7 @@ Result<bool> Pipeline::advance(std::int64_t& work) {
       found_.rows.pop_front();
       if (bytes_ > bytes_max_) return too_much_memory(bytes_max_);
     } else if (!emit(stage, work)) {
-      if (stage.kind == Stage::Kind::filter || stage.kind == Stage::Kind::group)
+      if (stage.kind == Stage::Kind::filter || stage.kind == Stage::Kind::group || stage.sets_total)
         found_.total = output_.size();
       found_.rows.swap(output_);
       arrivals_ = 0;

@@ -29,6 +29,7 @@ struct Stage {
   // The rows of a group consist of its keys, followed by the results of these.
   std::vector<Reduction> reductions = {};
   std::size_t offset = 0, count = 0;  // the rows that `arrange` keeps
+  bool sets_total = false;            // to the number of these rows
 };
 
 struct Found {

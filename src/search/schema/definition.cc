@@ -15,21 +15,21 @@ struct FieldFlag {
   bool Field::*member;
   unsigned types;  // a bit for each FieldType that accepts it
 };
-constexpr unsigned kOfText = 1, kOfTag = 2, kOfAnyType = 15;
+constexpr unsigned kOfText = 1, kOfTag = 2, kOfScalars = 15, kOfAnyType = 31;
 constexpr FieldFlag kFieldFlags[] = {{"CASESENSITIVE", &Field::is_case_sensitive, kOfTag},
                                      {"NOSTEM", &Field::is_unstemmed, kOfText},
                                      {"WITHSUFFIXTRIE", &Field::has_suffix_trie, kOfText | kOfTag},
                                      {"INDEXEMPTY", &Field::indexes_empty, kOfText | kOfTag},
                                      {"INDEXMISSING", &Field::indexes_missing, kOfAnyType},
-                                     {"SORTABLE", &Field::is_sortable, kOfAnyType},
-                                     {"UNF", &Field::sorts_unfolded, kOfAnyType},
-                                     {"NOINDEX", &Field::is_unindexed, kOfAnyType}};
+                                     {"SORTABLE", &Field::is_sortable, kOfScalars},
+                                     {"UNF", &Field::sorts_unfolded, kOfScalars},
+                                     {"NOINDEX", &Field::is_unindexed, kOfScalars}};
 
 Result<FieldType> parse_field_type(Arguments& arguments, Bytes name) {
-  for (const FieldType type : {FieldType::text, FieldType::tag, FieldType::numeric, FieldType::geo})
+  for (const FieldType type :
+       {FieldType::text, FieldType::tag, FieldType::numeric, FieldType::geo, FieldType::vector})
     if (arguments.take(name_of(type))) return type;
-  if (const auto other = arguments.take_any({"VECTOR", "GEOSHAPE"}))
-    return unsupported(fmt::format("the field type {}", *other));
+  if (arguments.take("GEOSHAPE")) return unsupported("the field type GEOSHAPE");
   return fail_as_redis(fmt::format("Invalid field type for field `{}`", name.substr(0, 128)));
 }
 
@@ -56,6 +56,9 @@ Result<Field> parse_field(const Definition& definition, Arguments& arguments) {
   TRY(field.name, arguments.take("AS") ? arguments.text() : Bytes(field.path));
   TRY(field.type, parse_field_type(arguments, field.name));
   if (field.type == FieldType::tag && !definition.is_json) field.separator = ',';
+  if (field.type == FieldType::vector) {
+    TRY(field.vector, parse_vector_options(arguments));
+  }
   for (bool has_more = true; has_more;) {
     TRY(has_more, parse_field_option(field, arguments));
   }
@@ -112,7 +115,7 @@ Result<> parse_index_option(Definition& definition, Arguments& arguments, bool i
 }  // namespace
 
 Bytes name_of(FieldType type) {
-  constexpr Bytes kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO"};
+  constexpr Bytes kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
   return kNames[std::to_underlying(type)];
 }
 
@@ -157,6 +160,8 @@ Words Definition::words() const {
     if (field.type == FieldType::text)
       out.insert(out.end(), {"WEIGHT", format_double(field.weight)});
     if (field.type == FieldType::tag) out.insert(out.end(), {"SEPARATOR", {field.separator}});
+    if (field.type == FieldType::vector)
+      std::ranges::move(field.vector.words(), std::back_inserter(out));
     for (const Bytes flag : field.flags()) out.emplace_back(flag);
   }
   return out;

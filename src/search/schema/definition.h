@@ -8,14 +8,14 @@
 // Failure      An option that Banyan lacks is refused by its name.
 #pragma once
 
-#include "search/schema/arguments.h"
+#include "search/schema/vector_options.h"
 #include "search/text/words.h"
 
 namespace banyan::search {
 
 inline constexpr std::size_t kFieldsMax = 1024, kListedWordsMax = 10000;
 
-enum class FieldType : std::uint8_t { text, tag, numeric, geo };
+enum class FieldType : std::uint8_t { text, tag, numeric, geo, vector };
 Bytes name_of(FieldType type);
 
 struct Field {
@@ -26,7 +26,9 @@ struct Field {
   bool is_case_sensitive = false, is_sortable = false, sorts_unfolded = false;
   bool is_unindexed = false, is_unstemmed = false, indexes_empty = false, indexes_missing = false;
   bool has_suffix_trie = false;  // only reported, because any field can be searched by suffix
+  VectorOptions vector = {};
 
+  bool has_graph() const { return type == FieldType::vector && !vector.is_flat(); }
   // Returns the options that have no argument.
   std::vector<Bytes> flags() const;
   bool operator==(const Field&) const = default;

@@ -28,10 +28,7 @@ class BaseSink final : public persist::RdbSink {
  public:
   explicit BaseSink(const BaseReader& reader) : reader_(reader) {}
 
-  Result<> on_aux(Bytes name, Bytes) override {
-    reader_.on_aux(name);
-    return {};
-  }
+  Result<> on_aux(Bytes name, Bytes value) override { return passed(reader_.on_aux(name, value)); }
   Result<> on_module(Bytes) override { return {}; }
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_end() override { return {}; }

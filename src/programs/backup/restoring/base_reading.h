@@ -16,7 +16,7 @@ struct BaseReader {
   // The key has a type that Banyan lacks.
   std::function<Result<>(std::uint64_t database, Bytes key, const std::string& type)>
       on_foreign_key;
-  std::function<void(Bytes name)> on_aux = [](Bytes) {};
+  std::function<Result<>(Bytes name, Bytes value)> on_aux = [](Bytes, Bytes) { return Result<>(); };
   // Receives a command that defines search indexes.
   std::function<Result<>(std::uint64_t database, std::span<const Bytes> command)> on_indexes =
       [](std::uint64_t, std::span<const Bytes>) { return Result<>(); };

@@ -163,6 +163,11 @@ Result<> DirectoryTarget::add_indexes(unsigned database, const search::Catalog& 
   return {};
 }
 
+Result<> DirectoryTarget::add_graph_field(Bytes name, Bytes value) {
+  encoder_.aux(name, value);
+  return encoder_.size() >= kRdbChunkBytes ? write_chunk() : Result<>();
+}
+
 // The header names the oldest version, so that as many servers as possible can load the file. A
 // value that needs a newer one is rare, and then the checksum has to be computed again.
 Result<> DirectoryTarget::raise_version() {

@@ -31,6 +31,7 @@ class DirectoryTarget final : public Target {
   Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
   Result<> add_function(const std::string& name, Bytes code) override;
   Result<> add_indexes(unsigned database, const search::Catalog& catalog) override;
+  Result<> add_graph_field(Bytes name, Bytes value) override;
   Result<> finish() override;
 
  private:

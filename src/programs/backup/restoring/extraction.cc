@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "data/persist/saved_indexes.h"
 #include "data/values/hash_value.h"
 #include "programs/backup/restoring/base_reading.h"
 #include "programs/backup/restoring/log_spool.h"
@@ -144,9 +145,14 @@ Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
     if (ran || options_.is_partial()) return {};
     return leave_out("a search index cannot be restored: " + ran.error().describe());
   };
+  const auto on_aux = [&](Bytes name, Bytes value) -> Result<> {
+    replay.note_aux(name);
+    if (shard != 0 || options_.is_partial() || !persist::database_of_graphs(name)) return {};
+    return target_.add_graph_field(name, value);
+  };
   TRY_DO(load_base(repository_, plan_.backup->bases[shard], progress,
                    {on_key, [&](Bytes code) { return replay.add_function(code); }, on_foreign_key,
-                    [&](Bytes name) { replay.note_aux(name); }, on_indexes}));
+                    on_aux, on_indexes}));
   return replay_log(shard, replay, progress);
 }
 

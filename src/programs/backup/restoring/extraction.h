@@ -26,6 +26,8 @@ class Target {
   virtual Result<> add_function(const std::string& name, Bytes code) = 0;
   // Called after the keys, for each database that has had search indexes.
   virtual Result<> add_indexes(unsigned /*database*/, const search::Catalog&) { return {}; }
+  // Receives the auxiliary fields with the graphs of the first shard's vectors.
+  virtual Result<> add_graph_field(Bytes /*name*/, Bytes /*value*/) { return {}; }
   virtual Result<> finish() = 0;
 };
 

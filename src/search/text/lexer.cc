@@ -1,4 +1,4 @@
-#include "search/query/lexer.h"
+#include "search/text/lexer.h"
 
 #include <algorithm>
 
