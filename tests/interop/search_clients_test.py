@@ -1,18 +1,19 @@
-"""redis-om and LangGraph's checkpointer, as npm has them."""
+"""redis-om, LangChain's vector store, and LangGraph's checkpointer and store, and RedisVL."""
 import subprocess
 
+from devkit.peers import is_installed, prefix
 from lib.cluster import make_cluster
-from lib.javascript import node_scripts
-from lib.nodes import Node, Nodes
+from lib.javascript import SCRIPTS, node_scripts
+from lib.nodes import Node, Nodes, Skip
 from lib.proxy import start_proxy
 from lib.wait import wait_until
 
 
 def use(nodes: Nodes, node: Node, step: str) -> None:
-    script = node_scripts(nodes.folder) / "search_libraries.mjs"
-    done = subprocess.run(["node", script, str(node.port), step], capture_output=True, text=True,
-                          timeout=50)
-    assert done.returncode == 0, done.stderr
+    for name in ("search_libraries.mjs", "vector_libraries.mjs"):
+        done = subprocess.run(["node", node_scripts(nodes.folder) / name, str(node.port), step],
+                              capture_output=True, text=True, timeout=50)
+        assert done.returncode == 0, done.stderr
 
 
 def test_the_libraries_find_their_data_on_a_promoted_replica(nodes: Nodes):
@@ -23,6 +24,23 @@ def test_the_libraries_find_their_data_on_a_promoted_replica(nodes: Nodes):
     primary.kill()
     replica.call("REPLICAOF", "NO", "ONE")
     use(nodes, replica, "read")
+
+
+def test_redisvl_finds_its_data_on_a_promoted_replica(nodes: Nodes):
+    if not is_installed("vectors"):
+        raise Skip("./dev bench vectors installs RedisVL")
+
+    def run(node: Node, step: str) -> None:
+        done = subprocess.run([prefix("vectors") / "bin/python", "-P", SCRIPTS / "redisvl_app.py",
+                               str(node.port), step], capture_output=True, text=True, timeout=50)
+        assert done.returncode == 0, done.stderr
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    run(primary, "write")
+    replica.follow(primary)
+    nodes.wait_in_step(primary, replica)
+    primary.kill()
+    replica.call("REPLICAOF", "NO", "ONE")
+    run(replica, "read")
 
 
 def test_the_libraries_work_through_the_proxy_of_a_cluster_that_fails_over(nodes: Nodes):

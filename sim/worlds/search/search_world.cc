@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/number.h"
+#include "base/take_until.h"
 #include "sim/worlds/search/search_servers.h"
 
 namespace banyan::sim {
@@ -21,6 +22,12 @@ std::string key_of(std::uint64_t number) {
   return fmt::format("d:{{{}}}{}", number % kTags, number);
 }
 
+Words words_of(Bytes text) {
+  Words words;
+  while (!text.empty()) words.emplace_back(take_until(text, ' '));
+  return words;
+}
+
 Fields fields_of(const resp::Value& pairs) {
   Fields fields;
   for (std::size_t i = 0; i + 1 < pairs.items.size(); i += 2)
@@ -35,7 +42,7 @@ struct Question {
 
 Question draw_question(Rng& rng, int depth) {
   const std::int64_t pick = rng.between(0, 2), low = rng.between(0, 9);
-  switch (rng.below(depth == 0 ? 3 : 6)) {
+  switch (rng.below(depth == 0 ? 4 : 8)) {
     case 0:
       return {fmt::format("@kind:{{k{}}}", pick),
               [=](Fields of) { return of["kind"] == fmt::format("k{}", pick); }};
@@ -45,6 +52,10 @@ Question draw_question(Rng& rng, int depth) {
     case 2:
       return {fmt::format("@n:[{} inf]", low),
               [=](Fields of) { return parse_int(of["n"]).value_or(-1) >= low; }};
+    case 3:
+      return {fmt::format("@v:[VECTOR_RANGE {} $zero]", low * low), [=](Fields of) {
+                return of.contains("v") && parse_int(of["v"]).value_or(-1) <= low;
+              }};
     default:
       break;
   }
@@ -95,8 +106,9 @@ class SearchScenario {
 void SearchScenario::search() {
   Rng& rng = world_.rng();
   servers_.form(caller_);
-  const Words create{"FT.CREATE", "i",   "PREFIX", "1",    "d:", "SCHEMA",
-                     "kind",      "TAG", "text",   "TEXT", "n",  "NUMERIC"};
+  const Words create = words_of(
+      "FT.CREATE i PREFIX 1 d: SCHEMA kind TAG text TEXT n NUMERIC v VECTOR HNSW 8 TYPE UINT8 DIM "
+      "1 DISTANCE_METRIC L2 M 2");
   while (!stage_.is_over() && caller_.call(servers_.members()[0], create).is_error())
     stage_.pause(200ms);
   for (const NodeId node : servers_.members())
@@ -106,9 +118,14 @@ void SearchScenario::search() {
   stage_.act([this] { disturb(); });
   while (!is_calm_ && !stage_.is_over()) {
     const NodeId node = servers_.any_member();
-    const Question question = draw_question(rng, 2);
-    const Words query{"FT.SEARCH", "i", question.text, "RETURN",  "1", "version",
-                      "LIMIT",     "0", "100",         "DIALECT", "2"};
+    Question question = draw_question(rng, 2);
+    Words query = words_of("FT.SEARCH i RETURN 1 version LIMIT 0 100 PARAMS 2 zero 0 DIALECT 2");
+    // The nearest hundred are all the matches that have a vector.
+    if (rng.chance(0.2))
+      question = {
+          question.text + "=>[KNN 100 @v $zero]",
+          [holds = question.holds](const Fields& of) { return of.contains("v") && holds(of); }};
+    query.insert(query.begin() + 2, question.text);
     (void)caller_.route(node, draw_write());
     if (rng.chance(0.05) && !caller_.call(node, {"AUTH", "stranger", "any"}).is_error()) {
       if (!caller_.call(node, query).is_error()) stage_.fail("A stranger has got an answer.");
@@ -149,7 +166,7 @@ Words SearchScenario::draw_write() {
     case 3:
       return {"HDEL", key, "kind"};
     case 4:
-      return {"HSET", key, "version", version, "n", n};
+      return {"HSET", key, "version", version, "n", n, "v", std::to_string(rng.below(10))};
     default:
       return {
           "HSET", key,    "version", version, "n",
@@ -235,7 +252,8 @@ bool SearchScenario::is_empty_everywhere() {
       const auto found = std::ranges::find(info, name, &resp::Value::text);
       return found != info.end() && found[1].integer == 0 && found[1].text.empty();
     };
-    return is_zero("num_docs") && is_zero("num_records") && is_zero("num_terms");
+    return is_zero("num_docs") && is_zero("num_records") && is_zero("num_terms") &&
+           is_zero("unlinked_vectors");
   });
 }
 
