@@ -18,9 +18,11 @@ PACKAGES = {
     "cross-compiler": ["gxx_impl_linux-aarch64=15", "fmt=12"],
     "newest": ["gxx=16", "clangxx=23", "cmake", "fmt", "lua=5.1", "yaml-cpp", "openssl", "libcurl",
                "nlohmann_json", "librdkafka", "zstd", "xxhash", "liblzf", "jemalloc", "gtest",
-               "gmock", "pugixml", "lz4-c", "simdjson", "re2", "libutf8proc"],
+               "gmock", "pugixml", "lz4-c", "simdjson", "re2", "libutf8proc", "libhwy"],
+    "vectors": ["python=3.11", "hnswlib=0.8", "faiss-cpu=1.10", "numpy", "scipy", "redisvl=0.16"],
 }
-ON_DEMAND = {"newest", "minio", "rclone"}  # ./dev setup leaves them to the long runs that use them
+# ./dev setup leaves these to the long runs that use them.
+ON_DEMAND = {"newest", "minio", "rclone", "vectors"}
 
 
 def can_install() -> bool:
