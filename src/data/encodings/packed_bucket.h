@@ -20,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "data/encodings/allocation_class.h"
 
 namespace banyan::encodings {
 
@@ -30,7 +31,9 @@ struct PackedItem {
   UnixMs expiry = kNoExpiry;
 };
 
-// An item too long to lie in its bucket: followed by the member's bytes and the value's.
+// An item too long to lie in its bucket: followed by the member's bytes and the value's. A value
+// that fills a size class of the allocator, as vectors often do, would spill into the next one. It
+// lies *apart* instead, in a block of its own, and its address takes its place.
 struct LongItem {
   std::size_t member_size;
   std::size_t value_size;
@@ -38,10 +41,20 @@ struct LongItem {
 
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
-  PackedItem view() const {
-    return {{bytes(), member_size}, {bytes() + member_size, value_size}, expiry};
+  bool is_value_apart() const {
+    return value_size >= 512 && allocation_class(value_size) == value_size;
   }
-  std::size_t block_size() const { return sizeof(LongItem) + member_size + value_size; }
+  char* value() const {
+    const char* const place = bytes() + member_size;
+    return is_value_apart() ? load<char*>(place) : const_cast<char*>(place);
+  }
+  PackedItem view() const { return {{bytes(), member_size}, {value(), value_size}, expiry}; }
+  std::size_t block_size() const {
+    return sizeof(LongItem) + member_size + (is_value_apart() ? sizeof(char*) : value_size);
+  }
+  std::size_t memory_bytes() const {
+    return allocation_class(block_size()) + (is_value_apart() ? value_size : 0);
+  }
 };
 
 class PackedBucket {

@@ -100,8 +100,9 @@ void PackedTable::leave_to_loan(PackedBucket* block) {
   block->for_each([&](const char* bytes, Mark mark) {
     LongItem* const item = PackedBucket::long_item(bytes, mark);
     if (item == nullptr) return;
-    block_bytes_ -= allocation_class(item->block_size());
+    block_bytes_ -= item->memory_bytes();
     --long_items_;
+    if (item->is_value_apart()) loan.keep(item->value(), item->value_size);
     loan.keep(item, item->block_size());
   });
   block_bytes_ -= block->block_size();
@@ -192,20 +193,21 @@ void PackedTable::write_item(char* to, Mark mark, const PackedItem& item) {
 }
 
 LongItem* PackedTable::make_long_item(const PackedItem& item) {
-  const std::size_t size = sizeof(LongItem) + item.member.size() + item.value.size();
-  void* memory = std::malloc(size);
-  require_memory(memory, size);
-  auto* made = new (memory) LongItem{item.member.size(), item.value.size(), item.expiry};
+  const LongItem head{item.member.size(), item.value.size(), item.expiry};
+  auto* made = new (reallocate<char>(nullptr, head.block_size())) LongItem(head);
   copy_bytes(made->bytes(), item.member);
-  copy_bytes(made->bytes() + item.member.size(), item.value);
-  block_bytes_ += allocation_class(size);
+  if (head.is_value_apart())
+    store_to(made->bytes() + head.member_size, reallocate<char>(nullptr, head.value_size));
+  copy_bytes(made->value(), item.value);
+  block_bytes_ += head.memory_bytes();
   ++long_items_;
   return made;
 }
 
 void PackedTable::free_long_item(LongItem* item) {
-  block_bytes_ -= allocation_class(item->block_size());
+  block_bytes_ -= item->memory_bytes();
   --long_items_;
+  if (item->is_value_apart()) std::free(item->value());
   std::free(item);
 }
 
@@ -285,7 +287,7 @@ void PackedTable::replace(const Slot& slot, Bytes value, UnixMs expiry) {
   LongItem* const old_long = PackedBucket::long_item(bytes, old_mark);
   PackedItem fresh = PackedBucket::decode(bytes, old_mark, has_values());
   if (fresh.value.size() == value.size() && old_long != nullptr) {
-    copy_bytes(old_long->bytes() + old_long->member_size, value);
+    copy_bytes(old_long->value(), value);
     old_long->expiry = expiry;
     return;
   }
@@ -487,6 +489,9 @@ std::uint64_t PackedTable::defragment(BlockMover& mover, std::uint64_t cursor) {
     head(number)->for_each([&](const char* bytes, Mark mark) {
       LongItem* item = PackedBucket::long_item(bytes, mark);
       if (mover.offer(item)) store_to(const_cast<char*>(bytes) + 1, item);
+      if (item == nullptr || !item->is_value_apart()) return;
+      if (char* value = item->value(); mover.offer(value))
+        store_to(item->bytes() + item->member_size, value);
     });
   }
   return number < bucket_count_ ? number : 0;
