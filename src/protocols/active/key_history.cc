@@ -54,6 +54,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
       report_conflict(Conflict::Kind::value, {lost->cell, lost->lost}, lost->site, found);
   } else if (applies) {
     for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
+  } else if (edit.action == Edit::Action::remove && edit.is_by_client()) {
+    for (const Edit::Cell& cell : edit.cells) client_resets_[{edit.type, cell.name}].add(by.dot);
   }
 }
 
@@ -63,7 +65,7 @@ std::size_t KeyHistory::memory_bytes() const {
          additions_.size() * 320 + lapses_ * 160 + stream_cells_ * 400 +
          (stream_ != nullptr ? 2048 : 0) + paths_.memory_bytes() +
          (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
-          replacements_.size()) *
+          replacements_.size() + client_resets_.size()) *
              100;
 }
 

@@ -122,7 +122,7 @@ class KeyHistory {
     std::map<Bytes, Dot> bits;
     // The deadlines of a field that no later deadline had seen.
     std::vector<Changed> deadlines;
-    Seen resets, client_resets, beginnings;
+    Seen resets, beginnings;
     std::vector<Revived> revivals;  // those that no later one had seen
     Renewals renewals;              // only for a field
     Answers answers;
@@ -228,6 +228,9 @@ class KeyHistory {
   std::map<Writer, Seen> made_void_;
   std::array<Seen, kTypes> added_;
   Seen removals_, client_removals_, own_additions_, beginnings_;
+  // The puts and removals of each cell by clients. They must outlast a time in which the key has
+  // another type, because a revival can bring the former type back.
+  std::map<std::pair<Type, Bytes>, Seen> client_resets_;
   std::size_t lapses_ = 0;  // the number of revivals, and of the changes that are in `lapsed`
 
   // The state of the current write.
