@@ -111,7 +111,6 @@ class Router final : private Server::Owner, private TopologyOwner {
     std::string group;  // its name, if it has one
   };
   std::vector<Peer> peers() const;
-  const Discovery& discovery() const { return discovery_; }
   Discovery& discovery() { return discovery_; }
   // Sends a PING to a server whose link has failed, so that the observer learns how it is now.
   void try_again(Server& server);

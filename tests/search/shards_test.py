@@ -75,7 +75,8 @@ def test_a_flush_through_the_proxy_does_not_miss_a_new_shard_in_silence(nodes: N
     wait_over(first)
     wait_until(lambda: b"cluster_size:3" in second.call("CLUSTER", "INFO"), "all agree")
     with proxy.client() as client:
-        wait_until(lambda: not isinstance(client.pipeline([("FLUSHALL",)])[0], Exception), "it ends")
+        wait_until(lambda: not isinstance(client.pipeline([("FLUSHALL",)])[0], Exception),
+                   "it ends")
     assert [node.call("DBSIZE") for node in (first, second, new)] == [0, 0, 0]
 
 

@@ -40,7 +40,7 @@
 #include "node/clients/worker.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/spool.h"
-#include "search/index/saved_graphs.h"
+#include "search/index/graph_writer.h"
 
 namespace banyan::node {
 

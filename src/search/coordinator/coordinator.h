@@ -11,8 +11,8 @@
 //               merges them, and sends each shard what it lacks. A shard that has missed a
 //               definition therefore receives it from the first query that needs it.
 //               A change goes first to the *arbiter*, which is the shard with the lowest name. The
-//               arbiter refuses it if another change of the same name has arrived since the catalogs
-//               were read, and the coordinator then begins again.
+//               arbiter refuses it if another change of the same name has arrived since the
+//               catalogs were read, and the coordinator then begins again.
 // Invariants    An answer consists of parts that cover each slot exactly once, and that were all
 //               made with the same definition. A change is reported as done only after every shard
 //               has merged it.

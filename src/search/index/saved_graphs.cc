@@ -1,6 +1,6 @@
 #include "search/index/saved_graphs.h"
 
-#include "search/index/indexes.h"
+#include "base/packing.h"
 
 namespace banyan::search {
 
@@ -16,28 +16,6 @@ void SavedGraphs::add(Bytes saved_field) {
 std::shared_ptr<vectors::SavedGraph> SavedGraphs::find(Bytes index, Bytes field) const {
   const auto found = graphs_.find({std::string(index), std::string(field)});
   return found == graphs_.end() ? nullptr : found->second;
-}
-
-std::string GraphWriter::next_field(const Indexes& indexes) {
-  if (!indexes.has_graphs()) return "";
-  const std::shared_lock lock(indexes.mutex());
-  const Catalog::Entries& entries = indexes.catalog().entries();
-  for (auto each = entries.lower_bound(index_); each != entries.end(); ++each) {
-    if (each->second.definition == nullptr) continue;
-    if (each->first != index_) *this = GraphWriter(), index_ = each->first;
-    const Index& index = *indexes.find(index_);
-    for (const std::vector<Field>& fields = index.definition().fields; field_ < fields.size();
-         ++field_, saving_ = {}) {
-      if (!fields[field_].has_graph()) continue;
-      const std::string piece = index.contents().vectors(field_).graph().save_piece(saving_);
-      if (piece.empty()) continue;
-      std::string out;
-      pack_text(out, index_);
-      pack_text(out, fields[field_].name);
-      return out + piece;
-    }
-  }
-  return "";
 }
 
 }  // namespace banyan::search

@@ -1,8 +1,8 @@
 // The graphs of one database as a snapshot carries them, in auxiliary fields after the keys.
 //
-// Layout    A field has the names of the index and of the vector field (base/packing.h), followed by
-//           a piece of the graph (data/vectors/saved_graph.h).
-// Threads   None. GraphWriter takes the mutex of the indexes itself.
+// Layout    A field has the names of the index and of the vector field (base/packing.h), followed
+//           by a piece of the graph (data/vectors/saved_graph.h).
+// Threads   None.
 // Failure   None. A field that cannot be read is left out.
 #pragma once
 
@@ -12,8 +12,6 @@
 
 namespace banyan::search {
 
-class Indexes;
-
 class SavedGraphs {
  public:
   void add(Bytes saved_field);
@@ -22,18 +20,6 @@ class SavedGraphs {
 
  private:
   std::map<std::pair<std::string, std::string>, std::shared_ptr<vectors::SavedGraph>> graphs_;
-};
-
-// The indexes may change between two calls.
-class GraphWriter {
- public:
-  // Returns an empty string after the last field.
-  std::string next_field(const Indexes& indexes);
-
- private:
-  std::string index_;  // the present one, or the first that may follow
-  std::size_t field_ = 0;
-  vectors::Graph::Saving saving_;
 };
 
 }  // namespace banyan::search

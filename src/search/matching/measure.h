@@ -1,8 +1,8 @@
 // Measure: the distances of the documents of an index from the vector of a query.
 //
 // Vocabulary   The *bound* of a document comes from its codes, and is not above its distance
-//              (data/vectors/coder.h). The distance itself is computed from the key. A document with
-//              several vectors is as near as the nearest one.
+//              (data/vectors/coder.h). The distance itself is computed from the key. A document
+//              with several vectors is as near as the nearest one.
 // Threads      None. The caller holds all partitions or reads them shared, and holds the mutex of
 //              the indexes at least shared.
 #pragma once
