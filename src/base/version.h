@@ -5,7 +5,7 @@
 
 namespace banyan {
 
-inline constexpr std::string_view kBanyanVersion = "0.3.0";
+inline constexpr std::string_view kBanyanVersion = "0.4.0";
 // The Redis version whose behaviour we match.
 inline constexpr std::string_view kRedisVersion = "8.6.2";
 inline constexpr int kRedisVersionNumber = 0x080602;
