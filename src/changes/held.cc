@@ -9,6 +9,7 @@
 #include "data/persist/values.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "data/values/opaque_body.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream_value.h"
@@ -100,6 +101,16 @@ std::uint64_t checksum_of(const store::Entry& entry) {
       add_stream(sum, *entry.body().as<values::StreamValue>());
       break;
     case values::Shape::opaque: {
+      if (entry.type() == values::Type::vector_set) {  // its saved graph differs between copies
+        const vector_sets::VectorSet& set = values::VectorSetBody::of(entry.body());
+        for (std::size_t i = 0; i < set.size(); ++i)
+          unordered += Checksum()
+                           .add(set.at(i).name())
+                           .add(set.at(i).vector())
+                           .add(set.at(i).attributes())
+                           .value();
+        break;
+      }
       std::string saved;
       persist::append_value(saved, entry, persist::Compression::off);
       sum.add(saved);

@@ -126,6 +126,23 @@ void write_opaque(json::Writer& out, const sketches::TopK& top) {
               {"items", json::list(top.list(), write_kept)}});
 }
 
+void write_opaque(json::Writer& out, const vector_sets::VectorSet& set) {
+  const auto write_number = [](json::Writer& to, float each) { to.value(double{each}); };
+  const auto write_elements = [&](json::Writer& to) {
+    to.begin_array();
+    set.visit_from("", [&](const vector_sets::Element& each) {
+      to.object({{"name", json::bytes(each.name())},
+                 {"vector", json::list(set.form().restore(each.vector()), write_number)},
+                 {"attributes", json::bytes(each.attributes())}});
+      return true;
+    });
+    to.end_array();
+  };
+  out.object({{"dimension", set.form().dimension},
+              {"quantisation", Bytes(set.form().quantisation_name())},
+              {"elements", write_elements}});
+}
+
 // A document is written as a string, so that no reader of the line rounds its numbers.
 void write_opaque(json::Writer& out, documents::Value root) { out.bytes(json_of(root)); }
 

@@ -167,6 +167,8 @@ std::string_view name_of(Group group) {
       return "json";
     case Group::search:
       return "search";
+    case Group::vector_set:
+      return "vector-set";
     case Group::filter:
       return "filter";
     case Group::pubsub:

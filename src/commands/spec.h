@@ -89,7 +89,8 @@ constexpr bool has(Flag set, Flag flag) {
   return (static_cast<std::uint64_t>(set) & static_cast<std::uint64_t>(flag)) != 0;
 }
 
-// The groups of the documentation; a data group is also an ACL category, but `filter` is not.
+// The groups of the documentation; a data group is also an ACL category, but `filter` and
+// `vector_set` are not.
 enum class Group : std::uint8_t {
   string,
   generic,
@@ -111,6 +112,7 @@ enum class Group : std::uint8_t {
   sentinel,
   json,
   search,
+  vector_set,
 };
 // ACL categories beyond those that follow from flags (write, read, fast, slow, admin, dangerous,
 // blocking, pubsub) and group.

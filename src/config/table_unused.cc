@@ -63,7 +63,7 @@ constexpr Setting kUnusedTable[] = {
            "No effect: Banyan has no array data type."),
     unused("vset-force-single-threaded-execution",
            boolean<InUnused<&Unused::vset_force_single_threaded_execution>>(),
-           "No effect: Banyan has no vector sets."),
+           "No effect: the worker that receives a command on a vector set runs it."),
     unused("lookahead", integer<InUnused<&Unused::lookahead>>(0, kInt64Max),
            "No effect: every batch of commands is prefetched."),
     unused("key-memory-histograms", boolean<InUnused<&Unused::key_memory_histograms>>(),

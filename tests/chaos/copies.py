@@ -16,7 +16,7 @@ TAIL = 200  # of a large list, so many elements are compared
 READS: dict[str, Command] = {
     "string": ("GET",), "list": ("LRANGE", 0, -1), "set": ("SMEMBERS",), "hash": ("HGETALL",),
     "zset": ("ZRANGE", 0, -1, "WITHSCORES"), "stream": ("XRANGE", "-", "+"),
-    "ReJSON-RL": ("JSON.GET",)}
+    "ReJSON-RL": ("JSON.GET",), "vectorset": ("VRANGE", "-", "+")}
 
 
 def read_of(key: bytes, kind: str) -> Command:

@@ -66,6 +66,17 @@ def read_document(call: Call, key: str, _: list[str]) -> Marks:
     return Counter(marks) + Counter(increment=document["count"])
 
 
+def add_vector(key: str, mark: str) -> Command:
+    chance = random.Random(mark)
+    return ("VADD", key, "VALUES", 4, *(chance.randint(1, 99) for _ in range(4)), mark, "EF", 20,
+            "SETATTR", '{"mark":1}')
+
+
+def read_vectors(call: Call, key: str, _: list[str]) -> Marks:
+    """An element counts only if it has its attributes too."""
+    return counted(call("VSIM", key, "VALUES", 4, 1, 1, 1, 1, "COUNT", 10**6, "FILTER", ".mark"))
+
+
 def add_to_document(key: str, mark: str) -> Command:
     """Most marks become elements, because a member does not show that it was set twice."""
     if mark.endswith(("0", "5")):
@@ -119,6 +130,7 @@ TYPES = [
          write=lambda key, _: ("JSON.NUMINCRBY", key, "$.count", 1), mark=lambda _: "increment"),
     Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
          write=add_to_document),
+    Data("vector-sets", excludes=WITHOUT_JSON, write=add_vector, read=read_vectors),
     Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
          stock=lambda key: [("SADD", key, "last", *range(DELETED_MEMBERS))], shows_repeats=False),
     Data("renewed-expiry", is_renewed=True, weight=2),

@@ -63,7 +63,7 @@ def check_a_file_with_every_setting_and_its_users_starts_our_server(nodes: Nodes
     node.stop()
     node.settings["aclfile"] = users
     node.start()
-    rules = {"redis": ["-@array", "-vadd", "-cluster|migration"], "valkey": ["db=1", "-commandlog"]}
+    rules = {"redis": ["-@array", "-arop", "-cluster|migration"], "valkey": ["db=1", "-commandlog"]}
     node.call("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-msetex", *rules[peer])
     node.call("ACL", "SAVE")
     users.write_text("# Our users\n" + users.read_text().replace("user app", "user\u00a0app"))
@@ -171,11 +171,13 @@ def test_a_takeover_skips_modules_and_keeps_defragmentation_on(nodes: Nodes):
     for_modules = "loadmodule /none.so\nsearch-timeout 500\nother.size 1\n"
     old.file.write_text(old.file.read_text() + for_modules)
     old.redis.call("VADD", "vectors", "VALUES", 2, 1, 2, "a")
+    old.redis.call("ARINSERT", "an-array", "a")
     try:
-        assert "vectorset" in old.take_over("--yes", status=1)
-        old.redis.call("DEL", "vectors")
+        assert "array" in old.take_over("--yes", status=1)
+        old.redis.call("DEL", "an-array")
         assert "activedefrag" not in old.take_over("--yes")
         assert old.redis.call("CONFIG", "GET", "activedefrag")[1] == b"yes"
+        assert old.redis.call("VCARD", "vectors") == 1
     finally:
         old.end()
 

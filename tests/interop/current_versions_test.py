@@ -175,7 +175,6 @@ def test_the_relay_names_a_command_that_fails_on_its_target(nodes: Nodes):
 def test_types_that_banyan_lacks_are_named_and_nothing_changes(nodes: Nodes):
     theirs, ours = peers.start(nodes, "redis"), peers.start(nodes, "banyan")
     theirs.call("ARINSERT", "an-array", "a", "b")
-    theirs.call("VADD", "a-vector", "VALUES", 2, 0.5, 1, "point")
     theirs.call("SAVE")
     ours.call("SET", "mine", "kept")
     assert "array" in ours.error_of("RESTORE", "k", 0, theirs.call("DUMP", "an-array"))
@@ -186,7 +185,7 @@ def test_types_that_banyan_lacks_are_named_and_nothing_changes(nodes: Nodes):
     shutil.copy(theirs.folder / "dump.rdb", ours.folder)
     checked = run(program(), "rdb", ours.folder / "dump.rdb")[1]
     for said in (" ".join(ours.start_in_vain()), checked):
-        assert all(word in said for word in ("array", "an-array", "vectorset", "a-vector")), said
+        assert all(word in said for word in ("array", "an-array")), said
 
 
 @peers.needs("redis")

@@ -46,6 +46,10 @@ def value_of(client: Client, key: bytes) -> tuple:
             return kind, [(member, float(score)) for member, score in zip(flat[::2], flat[1::2])]
         case "stream":
             return kind, client.call("XRANGE", key, "-", "+"), groups_of(client, key)
+        case "vectorset":
+            return kind, [(name, client.call("VEMB", key, name, "RAW"),
+                           client.call("VGETATTR", key, name))
+                          for name in client.call("VRANGE", key, "-", "+")]
     return kind, client.call("DUMP", key)
 
 

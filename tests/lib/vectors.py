@@ -12,8 +12,8 @@ DIMENSION = 40
 
 
 def definition(algorithm: str = "HNSW") -> tuple:
-    return ("FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "number", "NUMERIC", "v", "VECTOR",
-            algorithm, 6, "TYPE", "FLOAT32", "DIM", DIMENSION, "DISTANCE_METRIC", "L2")
+    return ("FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "number", "NUMERIC", "v",
+            "VECTOR", algorithm, 6, "TYPE", "FLOAT32", "DIM", DIMENSION, "DISTANCE_METRIC", "L2")
 
 
 def point(number: int) -> list[float]:
@@ -58,3 +58,26 @@ def wait_linked(node: Node) -> None:
         info = index_info(node)
         return info["indexing"] == info["unlinked_vectors"] == 0
     wait_until(is_linked, "the graph is complete", 60)
+
+
+def element(number: int, key: str = "set", *options: object) -> tuple:
+    return ("VADD", key, "FP32", blob(point(number)), number, "EF", 40, *options,
+            "SETATTR", f'{{"number":{number}}}')
+
+
+def fill_set(node: Node, numbers: range, key: str = "set", *options: object) -> None:
+    with node.client() as client:
+        for first in range(0, len(numbers), 200):
+            replies = client.pipeline([element(n, key, *options) for n in numbers[first:][:200]])
+            assert all(isinstance(reply, int) for reply in replies), replies[:3]
+
+
+def recall_of_set(node: Node, key: str = "set", *options: object) -> float:
+    """The share of the best matches that the graph finds."""
+    found = 0
+    for place in range(-20, 0):
+        query = ("VSIM", key, "FP32", blob(point(place)), "COUNT", 5, "EF", 40, *options)
+        best = node.call(*query, "TRUTH")
+        assert len(best) == 5
+        found += len(set(best) & set(node.call(*query)))
+    return found / 100

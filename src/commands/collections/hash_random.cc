@@ -2,8 +2,8 @@
 #include <limits>
 #include <unordered_set>
 
-#include "commands/collections/drawn_reply.h"
 #include "commands/collections/hash_handlers.h"
+#include "commands/drawn_reply.h"
 
 namespace banyan::collections {
 

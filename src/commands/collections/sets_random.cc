@@ -3,9 +3,9 @@
 #include <unordered_set>
 #include <vector>
 
-#include "commands/collections/drawn_reply.h"
 #include "commands/collections/families.h"
 #include "commands/collections/sets.h"
+#include "commands/drawn_reply.h"
 
 namespace banyan::collections {
 

@@ -3,9 +3,9 @@
 #include <unordered_set>
 #include <vector>
 
-#include "commands/collections/drawn_reply.h"
 #include "commands/collections/sorted_set_handlers.h"
 #include "commands/collections/sorted_set_support.h"
+#include "commands/drawn_reply.h"
 
 namespace banyan::collections {
 

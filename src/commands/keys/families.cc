@@ -8,6 +8,7 @@
 #include "commands/json/families.h"
 #include "commands/streams/families.h"
 #include "commands/strings/families.h"
+#include "commands/vector_sets/families.h"
 
 namespace banyan::keys {
 
@@ -40,6 +41,9 @@ std::span<const commands::Family> data_families() {
                                       json_commands::storing_commands(),
                                       json_commands::scalar_commands(),
                                       json_commands::array_commands(),
+                                      vector_commands::changing_commands(),
+                                      vector_commands::reading_commands(),
+                                      vector_commands::similarity_commands(),
                                       commands::command_commands()};
   return families;
 }

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <limits>
+#include <memory>
 #include <string>
 
 #include "base/hash.h"
@@ -26,6 +27,11 @@ class FigureWriter {
   virtual void text(const std::function<std::string()>& make) = 0;
   // Writes one string of `size` bytes. All its pages but the last have kPageBytes.
   virtual void pages(std::size_t size, const AppendPage& append) = 0;
+  // Calls `write` once for each row, in order, over as many pieces as that takes. A row has any
+  // number of numbers and texts. `write` returns the work that it did besides.
+  virtual void rows(std::size_t count, const std::function<std::size_t(std::size_t)>& write) = 0;
+  // What the value remembers from one piece to the next. It is null at first.
+  virtual std::shared_ptr<void>& notes() = 0;
 
  protected:
   ~FigureWriter() = default;

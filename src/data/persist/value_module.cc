@@ -61,6 +61,18 @@ class ModuleWriter final : public encodings::FigureWriter {
       note(out_.size() - before);
     }
   }
+  void rows(std::size_t count, const std::function<std::size_t(std::size_t)>& write) override {
+    const std::uint64_t first = elements_;
+    elements_ += count;
+    while (progress_.next >= first && progress_.next < elements_ && !progress_.is_piece_over()) {
+      const std::size_t before = out_.size();
+      is_in_row_ = true;
+      const std::size_t work = write(progress_.next - first);
+      is_in_row_ = false;
+      note(out_.size() - before + work);
+    }
+  }
+  std::shared_ptr<void>& notes() override { return progress_.notes; }
   // True if nothing is left to write.
   bool end() {
     if (!is_due()) return false;
@@ -70,13 +82,16 @@ class ModuleWriter final : public encodings::FigureWriter {
   }
 
  private:
-  bool is_due() { return elements_++ == progress_.next && !progress_.is_piece_over(); }
+  bool is_due() {
+    return is_in_row_ || (elements_++ == progress_.next && !progress_.is_piece_over());
+  }
   void append_text(Bytes text) {
     append_length(out_, kModuleString);
     append_string(out_, text, compression_);
     note(text.size());
   }
   void note(std::size_t bytes) {
+    if (is_in_row_) return;
     ++progress_.next;
     progress_.spend(bytes);
   }
@@ -85,6 +100,7 @@ class ModuleWriter final : public encodings::FigureWriter {
   Compression compression_;
   ValueProgress& progress_;
   std::uint64_t elements_ = 0;  // that were met
+  bool is_in_row_ = false;      // which is one element
 };
 
 std::optional<Type> type_of_module(std::uint64_t id) {

@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <memory>
 
 #include "data/values/stream_value.h"
 
@@ -35,6 +36,7 @@ struct ValueProgress {
   Row row = Row::begin;
   values::StreamValue::Groups::const_iterator group = {};
   values::StreamGroup::Consumers::const_iterator consumer = {};
+  std::shared_ptr<void> notes = {};  // of an opaque value (data/encodings/figures.h)
 
   void spend(std::size_t bytes) { work -= std::min(work, bytes + kElementWork); }
   bool is_piece_over() const { return work == 0; }

@@ -8,6 +8,7 @@
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
+#include "data/vector_sets/saved_set.h"
 
 namespace banyan::values {
 
@@ -32,6 +33,9 @@ struct ClassOf<Type::count_min_sketch>
     : OpaqueClass<sketches::CountMinSketch, sketches::load_sketch, 0> {};
 template <>
 struct ClassOf<Type::top_k> : OpaqueClass<sketches::TopK, sketches::load_top_k, 0> {};
+template <>
+struct ClassOf<Type::vector_set>
+    : OpaqueClass<vector_sets::VectorSet, vector_sets::load_vector_set, 0> {};
 
 template <Type kOpaqueType>
 class OpaqueBody : public ClassOf<kOpaqueType> {
@@ -71,5 +75,6 @@ using BloomBody = OpaqueBody<Type::bloom_filter>;
 using CuckooBody = OpaqueBody<Type::cuckoo_filter>;
 using SketchBody = OpaqueBody<Type::count_min_sketch>;
 using TopKBody = OpaqueBody<Type::top_k>;
+using VectorSetBody = OpaqueBody<Type::vector_set>;
 
 }  // namespace banyan::values

@@ -27,7 +27,8 @@ enum class Type : std::uint8_t {
   cuckoo_filter,
   count_min_sketch,
   top_k,
-  document
+  document,
+  vector_set
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -68,6 +69,8 @@ constexpr TypeDescription describe(Type type) {
       return {"TopK-TYPE", Shape::opaque, "TOPK.ADD", "filters"};
     case Type::document:
       return {"ReJSON-RL", Shape::opaque, "JSON.SET", "banyan-json", "JSON documents"};
+    case Type::vector_set:
+      return {"vectorset", Shape::opaque, "VADD", "banyan-vector-sets", "vector sets"};
   }
   return {nullptr, Shape::opaque, "", ""};
 }

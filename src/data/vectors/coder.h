@@ -5,7 +5,8 @@
 //               bits otherwise. The eight elements that lie farthest from the mean are *exceptions*
 //               with 16 bits, because embeddings often have a few huge ones. With very few
 //               dimensions, the code is the floats themselves.
-//               A *target* is the vector to which distances are estimated. It has 16 bits throughout.
+//               A *target* is the vector to which distances are estimated. It has 16 bits
+//               throughout.
 // Vocabulary    An *estimate* orders vectors as the metric does, but has another scale. For the
 //               cosine, it is the squared Euclidean distance between the normalised vectors.
 // Threads       Any; the object does not change.

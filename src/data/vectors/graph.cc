@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/spare_room.h"
 
 namespace banyan::vectors {
 namespace {
 
 constexpr std::size_t kNodesOfJob = 32, kNodesOfPiece = 512;
+constexpr std::int64_t kSweepOfJob = 100'000, kSweepAtOnce = 5000;
 // A sweep reads every list of links, so it begins only when one node in so many is dead.
 constexpr std::size_t kNodesForEachDead = 32;
 constexpr std::align_val_t kPageAlignment{64};
@@ -39,6 +41,7 @@ NodeId Graph::allocate() {
   if (nodes_.pages[page] == nullptr) {
     nodes_.pages[page] = static_cast<char*>(::operator new(nodes_.page_bytes(), kPageAlignment));
     ++page_count_;
+    has_new_pages_ = true;
     for (std::size_t slot = nodes_.slots_of_page(); slot-- > 0;) {
       const auto node = static_cast<NodeId>(nodes_.first_of(page) + slot);
       std::uninitialized_default_construct_n(nodes_.list(node, 0).data(), nodes_.capacity(0));
@@ -91,11 +94,11 @@ void Graph::stop_waiting(NodeId node) {
   waiting_.pop_back();
 }
 
-NodeId Graph::add(Bytes vector, Owner owner) {
+NodeId Graph::add(Bytes vector, Owner owner, std::optional<unsigned> level) {
   const NodeId node = allocate();
   Nodes::Head& head = nodes_.head(node);
   head.fingerprint = fingerprint_of(vector);
-  head.level = level_for(head.fingerprint, options_.links);
+  head.level = level.value_or(level_for(head.fingerprint, options_.links));
   head.place = kNotWaiting;
   head.owner.store(owner, std::memory_order_relaxed);
   if (head.level != 0) head.upper_links = new Link[head.level * nodes_.capacity(1)];
@@ -128,6 +131,11 @@ void Graph::mark_linked(NodeId node) {
 std::size_t Graph::memory_bytes() const {
   return page_count_ * nodes_.page_bytes() + upper_links_ * sizeof(Link) +
          waiting_.capacity() * sizeof(NodeId);
+}
+
+unsigned Graph::top_level() const {
+  const NodeId entry = linker_.entry.load();
+  return entry == kNoNode ? 0 : nodes_.head(entry).level;
 }
 
 std::optional<std::vector<Neighbour>> Graph::search(const Target& target, std::size_t width,
@@ -206,40 +214,74 @@ void Graph::start_anew() {
   linker_.is_doomed.clear();
 }
 
+// Returns false if there is nothing to do.
+bool Graph::choose_work(std::size_t count) {
+  if (2 * (dead_.size() + doomed_.size()) > linked_) start_anew();
+  if (doomed_.empty() && !dead_.empty() && dead_.size() * kNodesForEachDead >= linked_) {
+    doomed_ = std::exchange(dead_, {});
+    for (const NodeId node : doomed_) linker_.is_doomed[node] = true;
+    sweep_at_ = 0;
+  }
+  while (!waiting_.empty() && batch_.size() < count) {
+    batch_.push_back(waiting_.back());
+    stop_waiting(batch_.back());
+    mark_linked(batch_.back());
+  }
+  if (waiting_.empty()) waiting_ = std::vector<NodeId>();
+  return !batch_.empty() || sweep_at_ != kNoNode;
+}
+
+void Graph::inform_linker() {
+  if (std::exchange(has_new_pages_, false)) linker_.nodes.pages = nodes_.pages;
+  linker_.is_linked.resize(is_linked_.size());
+  linker_.is_doomed.resize(is_linked_.size());
+  for (const NodeId node : batch_) linker_.is_linked[node] = true;
+}
+
+void Graph::link_and_sweep(std::int64_t work_of_sweep) {
+  if (sweep_at_ != kNoNode) sweep_at_ = linker_.sweep(sweep_at_, work_of_sweep);
+  for (const NodeId node : batch_) linker_.link(node);
+}
+
 Graph::Job Graph::next_job() {
   if (is_loading_ || has_job_.load()) return {};
   if (saved_ == nullptr) {
     take_results();
-    if (2 * (dead_.size() + doomed_.size()) > linked_) start_anew();
-    if (doomed_.empty() && !dead_.empty() && dead_.size() * kNodesForEachDead >= linked_) {
-      doomed_ = std::exchange(dead_, {});
-      for (const NodeId node : doomed_) linker_.is_doomed[node] = true;
-      sweep_at_ = 0;
-    }
-    while (!waiting_.empty() && batch_.size() < kNodesOfJob) {
-      batch_.push_back(waiting_.back());
-      stop_waiting(batch_.back());
-      mark_linked(batch_.back());
-    }
-    if (waiting_.empty()) waiting_ = std::vector<NodeId>();
-    if (batch_.empty() && sweep_at_ == kNoNode) return {};
+    if (!choose_work(kNodesOfJob)) return {};
   }
-  linker_.nodes.pages = nodes_.pages;
-  linker_.is_linked.resize(is_linked_.size());
-  linker_.is_doomed.resize(is_linked_.size());
-  for (const NodeId node : batch_) linker_.is_linked[node] = true;
+  inform_linker();
   has_job_.store(true);
   return [self = shared_from_this()] { self->run_job(); };
 }
 
 void Graph::run_job() {
-  if (saved_ != nullptr) {
-    weak_ = linker_.restore(*std::exchange(saved_, nullptr), batch_);
-  } else {
-    if (sweep_at_ != kNoNode) sweep_at_ = linker_.sweep(sweep_at_);
-    for (const NodeId node : batch_) linker_.link(node);
-  }
+  if (const std::shared_ptr<SavedGraph> saved = std::exchange(saved_, nullptr))
+    weak_ = linker_.restore([&](const auto& visit) { saved->for_each_list(linker_.nodes, visit); },
+                            batch_);
+  else
+    link_and_sweep(kSweepOfJob);
   has_job_.store(false);
+}
+
+void Graph::work_now(std::size_t count, std::size_t width) {
+  if (!choose_work(count)) return;
+  inform_linker();
+  linker_.width = width;
+  link_and_sweep(kSweepAtOnce);
+  linker_.free_buffers();
+  take_results();
+}
+
+void Graph::take_links(const Linker::SavedLists& lists, std::vector<NodeId> nodes) {
+  batch_ = std::move(nodes);
+  for (const NodeId node : batch_) {
+    stop_waiting(node);
+    mark_linked(node);
+  }
+  free_spare_room(waiting_);
+  inform_linker();
+  weak_ = linker_.restore(lists, batch_);
+  take_results();
 }
 
 }  // namespace banyan::vectors

@@ -4,8 +4,8 @@
 //               linked it. A removed node that has links is *dead*. Searches still pass through it,
 //               until a sweep (linker.h) has removed the links to it. If more nodes are dead than
 //               live, they are freed at once, and the live ones wait again.
-// Invariants    Every live node is linked, or waits, or belongs to the present job. No link leads to
-//               a node that has been freed.
+// Invariants    Every live node is linked, or waits, or belongs to the present job. No link leads
+//               to a node that has been freed.
 // Threads       The owner calls the functions that are not const under an exclusive lock, and the
 //               others under a shared one. A job runs on any thread without that lock.
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace banyan::vectors {
 
-// It must be owned by a shared_ptr, because a job keeps it alive.
+// If it gives out jobs, it must be owned by a shared_ptr, because a job keeps it alive.
 class Graph : public std::enable_shared_from_this<Graph> {
  public:
   explicit Graph(const GraphOptions& options);
@@ -26,7 +26,7 @@ class Graph : public std::enable_shared_from_this<Graph> {
   Graph(const Graph&) = delete;
   Graph& operator=(const Graph&) = delete;
 
-  NodeId add(Bytes vector, Owner owner);
+  NodeId add(Bytes vector, Owner owner, std::optional<unsigned> level = std::nullopt);
   void remove(NodeId node);
   const Nodes& nodes() const { return nodes_; }
   bool has_links() const { return options_.links != 0; }
@@ -34,6 +34,7 @@ class Graph : public std::enable_shared_from_this<Graph> {
   // The nodes that a search compares one by one. Without links, these are all.
   std::size_t unlinked() const { return has_links() ? waiting_.size() + batch_.size() : live_; }
   std::size_t memory_bytes() const;
+  unsigned top_level() const;
 
   // Returns the `width` nearest nodes that are admitted, or fewer, in no order. The result is
   // nullopt if the walk would take more than `budget` estimates. Requires: the graph has links.
@@ -44,6 +45,10 @@ class Graph : public std::enable_shared_from_this<Graph> {
   // do, or if the previous job has not run yet.
   using Job = std::function<void()>;
   Job next_job();
+  // These two are for an owner that takes no jobs. The first links up to `count` nodes, the newest
+  // first, and sweeps a little. The second requires that the nodes have never been linked.
+  void work_now(std::size_t count, std::size_t width);
+  void take_links(const Linker::SavedLists& lists, std::vector<NodeId> nodes);
 
   // Nodes that are added between these two calls take their links from the saved graph. The first
   // call does nothing unless the graph is empty.
@@ -68,6 +73,9 @@ class Graph : public std::enable_shared_from_this<Graph> {
   void mark_linked(NodeId node);
   void take_results();
   void start_anew();
+  bool choose_work(std::size_t count);
+  void inform_linker();
+  void link_and_sweep(std::int64_t work_of_sweep);
   void run_job();
 
   const GraphOptions options_;
@@ -80,7 +88,7 @@ class Graph : public std::enable_shared_from_this<Graph> {
   std::vector<bool> is_linked_;  // whether links may lead to the node
   std::size_t linked_ = 0;
   std::shared_ptr<const SavedGraph::Pieces> loaded_pieces_;
-  bool is_loading_ = false;
+  bool is_loading_ = false, has_new_pages_ = false;
 
   // While a job runs, the owner reads only `batch_` and the linker's entry of these members.
   std::atomic<bool> has_job_ = false;

@@ -82,10 +82,10 @@ void Linker::find_links(NodeId node) {
   std::vector<Neighbour> found;
   std::vector<NodeId> links;
   for (unsigned level = top + 1; level-- > 0;) {
-    (void)walk.search(start, level, width_, is_other, found);
+    (void)walk.search(start, level, width, is_other, found);
     // A node that has lost its links would keep the search to itself.
     if (found.empty() && start.node != first)
-      (void)walk.search(walk.descend(first, nodes.head(first).level), level, width_, is_other,
+      (void)walk.search(walk.descend(first, nodes.head(first).level), level, width, is_other,
                         found);
     std::sort(found.begin(), found.end());
     if (!found.empty()) start = found.front();
@@ -163,10 +163,10 @@ void Linker::replace_doomed_entry() {
   entry.store(best);
 }
 
-NodeId Linker::sweep(NodeId next) {
-  constexpr std::int64_t kWorkOfCall = 100'000, kWorkOfRepair = 100;
+NodeId Linker::sweep(NodeId next, std::int64_t work) {
+  constexpr std::int64_t kWorkOfRepair = 100;
   if (next == 0) replace_doomed_entry();
-  for (std::int64_t work = kWorkOfCall; next < is_linked.size() && work > 0; ++next) {
+  for (; next < is_linked.size() && work > 0; ++next) {
     if (!is_linked[next] || is_doomed[next]) continue;
     for (unsigned level = 0; level <= nodes.head(next).level; ++level)
       work -= repair(next, level) ? kWorkOfRepair : 1;
@@ -178,17 +178,22 @@ NodeId Linker::sweep(NodeId next) {
   return is_complete ? kNoNode : next;
 }
 
-std::vector<NodeId> Linker::restore(const SavedGraph& saved, std::span<const NodeId> claimants) {
+void Linker::free_buffers() {
+  target_ = Target();
+  centre_ = Target();
+  chosen_targets_ = std::vector<Target>();
+}
+
+std::vector<NodeId> Linker::restore(const SavedLists& lists, std::span<const NodeId> claimants) {
   std::vector<bool> is_weak(is_linked.size()), is_reached(is_linked.size());
   NodeId best = kNoNode;
-  saved.for_each_list(
-      nodes, [&](NodeId node, unsigned level, const std::vector<NodeId>& links, std::size_t lost) {
-        set_links(node, level, links);
-        if (level != 0) return;
-        is_weak[node] = 2 * lost > links.size();
-        if (!links.empty() && (best == kNoNode || nodes.head(node).level > nodes.head(best).level))
-          best = node;
-      });
+  lists([&](NodeId node, unsigned level, const std::vector<NodeId>& links, std::size_t lost) {
+    set_links(node, level, links);
+    if (level != 0) return;
+    is_weak[node] = 2 * lost > links.size();
+    if (!links.empty() && (best == kNoNode || nodes.head(node).level > nodes.head(best).level))
+      best = node;
+  });
   std::vector<NodeId> queue;
   const auto reach = [&](NodeId node) {
     if (!is_reached[node]) queue.push_back(node);

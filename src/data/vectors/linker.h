@@ -1,8 +1,8 @@
 // Linker: makes and repairs the links of a graph. It is the only code that writes them.
 //
-// Vocabulary   A *sweep* visits all nodes, and replaces their links to *doomed* ones, which can then
-//              be freed. An *orphan* is a live node to which no link of the lowest level leads, so
-//              that no search would find it.
+// Vocabulary   A *sweep* visits all nodes, and replaces their links to *doomed* ones, which can
+//              then be freed. An *orphan* is a live node to which no link of the lowest level
+//              leads, so that no search would find it.
 // Invariants   No new link leads to a node that was dead when the call began.
 // Threads      One at a time, beside searches and beside the owner of the graph, which may add
 //              nodes and mark them as dead.
@@ -17,17 +17,21 @@ namespace banyan::vectors {
 
 class Linker {
  public:
-  explicit Linker(const GraphOptions& options) : nodes(options), width_(options.build_width) {}
+  explicit Linker(const GraphOptions& options) : nodes(options), width(options.build_width) {}
 
   // The node may have links already.
   void link(NodeId node);
-  // Links the nodes that have claimed saved ones. Returns those that need better links.
-  std::vector<NodeId> restore(const SavedGraph& saved, std::span<const NodeId> claimants);
-  // Continues the sweep at `next` for a short while. Returns kNoNode when it is complete.
-  NodeId sweep(NodeId next);
+  // Gives the nodes their saved links. Returns those that need better ones.
+  using SavedLists = std::function<void(const SavedGraph::Visit&)>;
+  std::vector<NodeId> restore(const SavedLists& lists, std::span<const NodeId> claimants);
+  // Continues the sweep at `next`. `work` is the number of lists that it reads, of which a repair
+  // counts as a hundred. Returns kNoNode when the sweep is complete.
+  NodeId sweep(NodeId next, std::int64_t work);
+  void free_buffers();
 
   // These are set between two calls. The last two have a place for each number of a node.
   Nodes nodes;
+  std::size_t width;  // the candidates from which links are chosen
   std::vector<bool> is_linked, is_doomed;
   std::atomic<NodeId> entry = kNoNode;  // where searches begin
 
@@ -42,7 +46,6 @@ class Linker {
   bool repair(NodeId node, unsigned level);
   void replace_doomed_entry();
 
-  const std::size_t width_;
   std::vector<NodeId> orphans_;  // perhaps
   Target target_, centre_;
   std::vector<Target> chosen_targets_;

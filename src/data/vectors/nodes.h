@@ -54,7 +54,7 @@ class Nodes {
         head_at_(2 * sizeof(Link) * options.links),
         code_bytes_(coder_.code_bytes()),
         stride_((head_at_ + sizeof(Head) + code_bytes_ + 7) / 8 * 8),
-        page_bytes_(std::max<std::size_t>(64 << 10, std::bit_ceil(16 * stride_))),
+        page_bytes_(std::max<std::size_t>(options.page_bytes_min, std::bit_ceil(16 * stride_))),
         shift_(static_cast<unsigned>(std::bit_width(page_bytes_ / stride_))) {}
 
   const Coder& coder() const { return coder_; }

@@ -80,7 +80,8 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
         data().site().name(), active::kOldestProtocol, active::kNewestProtocol, words[1],
         standing.oldest_protocol, standing.newest_protocol));
   if (standing.protocol() < active::kProtocolOfDocuments &&
-      node_.keyspace().has(store::rarity_of(values::Type::document)))
+      (node_.keyspace().has(store::rarity_of(values::Type::document)) ||
+       node_.keyspace().has(store::rarity_of(values::Type::vector_set))))
     return fail(context_->refuse_documents(words[1]));
   readmit(words[1]);
   data().peers().on_standing(words[1], standing.has);

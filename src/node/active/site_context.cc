@@ -5,9 +5,10 @@
 namespace banyan::node {
 
 std::string SiteContext::refuse_documents(const std::string& site) {
-  std::string reason =
-      data.site().name() + " has JSON documents or writes to them, which the version of " + site +
-      " cannot hold. Upgrade " + site + ", and it will receive the writes that it has missed";
+  std::string reason = data.site().name() +
+                       " has JSON documents, vector sets or writes to them, which the version of " +
+                       site + " cannot hold. Upgrade " + site +
+                       ", and it will receive the writes that it has missed";
   if (lacking_documents.insert(site).second) node.logger().warning("The site {}.", reason);
   return reason;
 }

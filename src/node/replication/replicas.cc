@@ -70,6 +70,9 @@ std::vector<replication::Extension> Replicas::extensions() const {
     if (const replication::Extension its = describe(type).capability;
         recent.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
       used.push_back(its);
+  if (!node_.settings().replication.active.name.empty() &&
+      recent.has(store::rarity_of(values::Type::vector_set)))
+    used.push_back(replication::kVectorSetsOfSites);
   if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
       (recent.has(store::Rarity::stream_with_producers) ||
        recent.has(store::Rarity::stream_with_released)))

@@ -10,6 +10,7 @@
 #include "data/persist/values.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "data/values/opaque_body.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
 #include "data/values/stream.h"
@@ -88,6 +89,22 @@ void Digest::add_stream(const values::StreamValue& stream) {
   }
 }
 
+// The graph does not count, because it differs between copies.
+void Digest::add_vector_set(const vector_sets::VectorSet& set) {
+  Digest all, head;
+  head.mix(std::to_string(set.size()));
+  head.mix(std::to_string(set.form().dimension));
+  all.add_unordered(head);
+  for (std::size_t i = 0; i < set.size(); ++i) {
+    Digest element;
+    element.mix(vector_sets::components_of(set.at(i).vector()));
+    element.mix(set.at(i).name());
+    if (!set.at(i).attributes().empty()) element.mix(set.at(i).attributes());
+    all.add_unordered(element);
+  }
+  add_unordered(all);
+}
+
 // As it is saved, in pieces of a fixed size: it may be large.
 void Digest::add_opaque(const store::Entry& entry) {
   constexpr std::size_t kPieceWork = 64UL * 1024;
@@ -132,7 +149,8 @@ void Digest::add_content(const store::Entry& entry) {
     case values::Shape::stream:
       return add_stream(values::Stream::of(entry.body()));
     case values::Shape::opaque:
-      return add_opaque(entry);
+      if (entry.type() != values::Type::vector_set) return add_opaque(entry);
+      return add_vector_set(values::VectorSetBody::of(entry.body()));
   }
 }
 

@@ -15,6 +15,10 @@ namespace banyan::values {
 class StreamValue;
 }  // namespace banyan::values
 
+namespace banyan::vector_sets {
+class VectorSet;
+}  // namespace banyan::vector_sets
+
 namespace banyan::node {
 
 class Digest {
@@ -35,6 +39,7 @@ class Digest {
   using Hash = std::array<unsigned char, 20>;
   void add_content(const store::Entry& entry);
   void add_stream(const values::StreamValue& stream);
+  void add_vector_set(const vector_sets::VectorSet& set);
   void add_opaque(const store::Entry& entry);
   Bytes view() const { return {reinterpret_cast<const char*>(bytes_.data()), bytes_.size()}; }
 

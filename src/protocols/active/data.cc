@@ -4,7 +4,9 @@
 
 #include "base/touch.h"
 #include "data/persist/value_commands.h"
+#include "data/values/opaque_body.h"
 #include "data/values/stream.h"
+#include "data/vector_sets/exact_element.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -112,6 +114,18 @@ void Block::commit() {
   if (!commands_.empty()) data_.log(first_database_, std::exchange(commands_, {}), last_database_);
 }
 
+void append_as_cells(std::string& commands, const store::Entry& entry) {
+  if (entry.type() != values::Type::vector_set) return persist::append_as_commands(commands, entry);
+  const vector_sets::VectorSet& set = values::VectorSetBody::of(entry.body());
+  set.visit_from("", [&](const vector_sets::Element& each) {
+    resp::append_command(commands,
+                         exact_command(entry.key(), pack(set.form(), each.vector()), each));
+    return true;
+  });
+  if (entry.has_expiry())
+    resp::append_command(commands, {"PEXPIREAT", entry.key(), std::to_string(entry.expiry())});
+}
+
 std::string whole_commands(Bytes key, const store::Entry* entry) {
   std::string value, commands;
   if (entry != nullptr && entry->is_string()) {
@@ -123,7 +137,7 @@ std::string whole_commands(Bytes key, const store::Entry* entry) {
     return commands;
   }
   if (entry != nullptr) {
-    persist::append_as_commands(value, *entry);
+    append_as_cells(value, *entry);
     resp::append_command(commands, {"PING", note_text(Note::whole, std::to_string(value.size()))});
   }
   resp::append_command(commands, {"DEL", key});

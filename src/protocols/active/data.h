@@ -92,6 +92,8 @@ class Block {
   unsigned first_database_ = 0, last_database_ = 0;
 };
 
+// Like persist::append_as_commands(), but gives a vector set cell by cell.
+void append_as_cells(std::string& commands, const store::Entry& entry);
 // Returns the commands that give a key the value of `entry`, whatever it held before. If `entry` is
 // null, they delete the key.
 std::string whole_commands(Bytes key, const store::Entry* entry);

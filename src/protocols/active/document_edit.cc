@@ -92,9 +92,10 @@ Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
 bool has_documents(const Section& section) {
   Writes writes(section);
   while (const Write* const write = writes.next())
-    if (const std::size_t word = write->keys().first;
-        word != 0 && read_edit(*write, word).type == Type::document)
-      return true;
+    if (const std::size_t word = write->keys().first; word != 0)
+      if (const Type type = read_edit(*write, word).type;
+          type == Type::document || type == Type::vector_set)
+        return true;
   return false;
 }
 

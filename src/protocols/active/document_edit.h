@@ -33,7 +33,8 @@ struct DocumentEdit {
   mutable std::string found_index{};  // the last result of command_for() may point to it
 };
 
-// Returns true if a site needs to know documents in order to merge the section.
+// Returns true if a site needs to know documents and vector sets, which came with the same
+// protocol, in order to merge the section.
 bool has_documents(const Section& section);
 
 }  // namespace banyan::active

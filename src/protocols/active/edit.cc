@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "base/take_until.h"
 #include "data/store/entry.h"
+#include "data/vector_sets/exact_element.h"
 #include "protocols/active/lifetime_marks.h"
 #include "resp/by_server.h"
 
@@ -107,6 +108,8 @@ constexpr Reading kReadings[] = {
     {"topk.incrby", Action::change, Type::filter},
     {"topk.reserve", Action::change, Type::filter},
     {"unlink", Action::remove_key, Type::string, Shape::nothing, 2},
+    {"vadd", Action::put, Type::vector_set, Shape::nothing, 7},
+    {"vrem", Action::remove, Type::vector_set, Shape::names},
     {"xack", Action::group, Type::stream, Shape::nothing, 4},
     {"xadd", Action::put, Type::stream, Shape::nothing, 5},
     {"xcfgset", Action::group, Type::stream, Shape::nothing, 4},
@@ -195,6 +198,9 @@ void read_particulars(const Write& write, Edit& edit) {
       edit.action = Action::put;
       edit.cells[0].value = words[3];
       return;
+    case short_name("vadd"):
+      edit.cells = {{words[vector_sets::kNameWord], write.raw}};
+      return;
     case short_name("xadd"):  // key [MAXLEN 0] id ...; MAXLEN 0 creates an empty stream
       edit.cells = {{words[2], write.raw}};
       edit.is_addition = true;
@@ -258,6 +264,7 @@ Type type_of(const store::Entry& entry) {
     case values::Shape::opaque:
       break;
   }
+  if (entry.type() == values::Type::vector_set) return Type::vector_set;
   return entry.type() == values::Type::document ? Type::document : Type::filter;
 }
 
@@ -317,6 +324,7 @@ Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
   if (type == Type::set) return {"SADD", key, cell.name};
   if (type == Type::hash) return {"HSET", key, cell.name, cell.value};
   if (type == Type::sorted_set) return {"ZADD", key, cell.value, cell.name};
+  if (type == Type::vector_set) return Writes(cell.value, 0, 0).next()->words;
   if (type == Type::document && !is_dump_of_document(cell.value))
     return {"JSON.SET", key, "$", cell.value};
   if (type == Type::filter || type == Type::document)
@@ -328,6 +336,7 @@ Command remove_command(Type type, Bytes key, Bytes cell) {
   if (type == Type::set) return {"SREM", key, cell};
   if (type == Type::hash) return {"HDEL", key, cell};
   if (type == Type::sorted_set) return {"ZREM", key, cell};
+  if (type == Type::vector_set) return {"VREM", key, cell};
   return {"DEL", key};
 }
 

@@ -1,8 +1,9 @@
 // Edit: the effect of a write on one key, in a form that sites can merge.
 //
-// Vocabulary   A *cell* is the unit of merging: a string, a field of a hash, a member of a set or a
-//              sorted set, or an entry of a stream. A *put* gives a cell a value. A *change*
-//              computes the cell's new value from its old one. A *deadline* is an expiry time.
+// Vocabulary   A *cell* is the unit of merging: a string, a field of a hash, a member of a set, a
+//              sorted set or a vector set, or an entry of a stream. A *put* gives a cell a value. A
+//              *change* computes the cell's new value from its old one. A *deadline* is an expiry
+//              time.
 // Threads      None; values, and views of the write.
 #pragma once
 
@@ -16,8 +17,18 @@ class Entry;
 namespace banyan::active {
 
 // If concurrent writes give a key different types, the type that comes later in this list wins.
-enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, document, string };
-inline constexpr std::size_t kTypes = 8;
+enum class Type : std::uint8_t {
+  set,
+  hash,
+  sorted_set,
+  vector_set,
+  list,
+  stream,
+  filter,
+  document,
+  string
+};
+inline constexpr std::size_t kTypes = 9;
 Type type_of(const store::Entry& entry);
 
 // Sums and bits give the same result in any order, and so do most items (bloom_additions.h),
@@ -83,7 +94,8 @@ std::uint64_t name_hash(Bytes text, std::uint64_t seed = 0, bool has_length = tr
 using Command = std::vector<Bytes>;
 // Returns the library that a FUNCTION command concerns, or an empty name if it may concern all.
 Bytes library_in(const Command& words);
-// For a string, the command keeps the key's deadline. A document is given as its text or its DUMP.
+// For a string, the command keeps the key's deadline. A document is given as its text or its DUMP,
+// and an element of a vector set as the whole encoded command.
 Command put_command(Type type, Bytes key, const Edit::Cell& cell);
 Command remove_command(Type type, Bytes key, Bytes cell);
 Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);

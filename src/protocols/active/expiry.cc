@@ -1,7 +1,7 @@
 #include "protocols/active/expiry.h"
 
-#include "data/persist/value_commands.h"
 #include "data/values/hash_value.h"
+#include "protocols/active/data.h"
 #include "resp/by_server.h"
 #include "resp/expiry_note.h"
 #include "resp/request_writer.h"
@@ -43,7 +43,7 @@ std::optional<UnixMs> Lifetime::deadline_in(const store::Entry* entry) const {
 
 std::string Lifetime::value_in(const store::Entry& entry) const {
   std::string commands;
-  if (!field) return persist::append_as_commands(commands, entry), commands;
+  if (!field) return append_as_cells(commands, entry), commands;
   values::HashRoom room;
   const auto found = values::HashView(entry.body()).find(*field, room);
   if (!found) return commands;

@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "data/values/hash_value.h"
 #include "protocols/active/key_history.h"
+#include "protocols/active/vector_elements.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -137,9 +138,16 @@ void KeyHistory::show_cells(Block& out, Findings& found) {
 
 void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   const Cell& cell = cells_[name];
+  const auto put = [&](Bytes value, Bytes site) {
+    if (type_ != Type::vector_set)
+      return void(out.run(database_, put_command(*type_, key_, {name, value})));
+    const std::string removals = put_element(database_, key_, {name, value}, out);
+    if (!removals.empty()) report_conflict(Conflict::Kind::type, {name}, site, found);
+    found.answer += removals;
+  };
   if (!cell.revivals.empty()) {
     const Revived& best = best_revival(cell);
-    out.run(database_, put_command(*type_, key_, {name, best.text}));
+    put(best.text, best.by.site);
     Writes given(best.deadline, database_, 0);
     if (const Write* const write = given.next();
         write != nullptr &&
@@ -147,9 +155,12 @@ void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
       (void)run_change(best.deadline, name, out, found);
     return replay(name, &best.by, out, found);
   }
-  if (!cell.values.empty())
-    out.run(database_,
-            put_command(*type_, key_, {name, std::ranges::max(cell.values, {}, &Value::dot).text}));
+  const auto rank = [&](const Value& each) {
+    return std::pair(type_ == Type::vector_set ? form_in(each.text) : vector_sets::Form(),
+                     each.dot);
+  };
+  if (const auto best = std::ranges::max_element(cell.values, {}, rank); best != cell.values.end())
+    put(best->text, best->site);
   else if (out.data().find(database_, key_) != nullptr)
     out.run(database_, remove_command(*type_, key_, name));
   replay(name, nullptr, out, found);

@@ -68,6 +68,7 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
                                    "1", cell, field->value});
     }
     case Type::set:
+    case Type::vector_set:
     case Type::list:
     case Type::stream:
       break;

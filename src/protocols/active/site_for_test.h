@@ -7,7 +7,6 @@
 #include "commands/keys.h"
 #include "commands/keys/families.h"
 #include "data/documents/text.h"
-#include "data/persist/value_commands.h"
 #include "data/values/document_body.h"
 #include "protocols/active/copies/copy.h"
 #include "protocols/active/peers.h"
@@ -130,7 +129,7 @@ class TestSite final : public Data {
     std::map<std::string, std::string> all;
     keyspace_.for_each(0, [&](const store::Entry& entry) {
       std::string commands;
-      persist::append_as_commands(commands, entry);
+      append_as_cells(commands, entry);
       std::vector<std::string> parts;
       Writes writes(commands, 0, 0);
       while (const Write* const write = writes.next()) describe(*write, parts);

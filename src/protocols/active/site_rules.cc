@@ -9,6 +9,7 @@
 #include "protocols/active/beginnings.h"
 #include "protocols/active/data.h"
 #include "protocols/active/logged_forms.h"
+#include "protocols/active/vector_elements.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -314,6 +315,7 @@ std::optional<Rules::Form> Rules::form_of(Bytes command) {
        " bitop cms.merge copy georadius georadiusbymember geosearchstore himport|set move pfdebug"
        " pfmerge rename renamenx restore restore-asking sdiffstore sinterstore sort sunionstore"
        " trimslots zdiffstore zinterstore zrangestore zunionstore "},
+      {[](Call& call, const Rules&) { return write_element(call); }, " vadd vsetattr "},
       {set_document, " json.set "},
       {set_documents, " json.mset "},
       // These log single edits (document_edit.h).
@@ -340,7 +342,7 @@ std::optional<Rules::Form> Rules::form_of(Bytes command) {
        " rpoplpush rpushx "},
       {shrink,
        " bzmpop bzpopmax bzpopmin hdel hexpire hexpireat hgetdel hgetex hpexpire hpexpireat hsetex"
-       " srem zmpop zpopmax zpopmin zrem zremrangebylex zremrangebyrank zremrangebyscore "},
+       " srem vrem zmpop zpopmax zpopmin zrem zremrangebylex zremrangebyrank zremrangebyscore "},
       {nullptr,
        " append bitfield decr decrby delifeq flushall flushdb geoadd getdel getex getset "
        "hincrby"

@@ -10,6 +10,7 @@
 namespace banyan::replication {
 
 static_assert(describe(values::Type::document).capability == kDocuments);
+static_assert(describe(values::Type::vector_set).capability == kVectorSets);
 
 const std::vector<Extension>& all_extensions() {
   static const std::vector<Extension> all = [] {
@@ -17,7 +18,7 @@ const std::vector<Extension>& all_extensions() {
     for (const values::Type type : values::kOpaqueTypes)
       if (const Extension its = describe(type).capability; std::ranges::count(found, its) == 0)
         found.push_back(its);
-    found.push_back(kStreamsOfRedis8);
+    found.insert(found.end(), {kVectorSetsOfSites, kStreamsOfRedis8});
     return found;
   }();
   return all;
@@ -30,6 +31,14 @@ Unfit explain_lack_of(Extension extension) {
         "hold. Set 'rdb-format' to 'redis-7' or 'valkey' on the primary to replicate them without "
         "that state";
     return {streams, streams, "it cannot hold the streams of this server"};
+  }
+  if (extension == kVectorSets || extension == kVectorSetsOfSites) {
+    const std::string sets =
+        extension == kVectorSets
+            ? "vector sets, which only Banyan 0.4 and Redis 8 with 'repl-rdb-channel yes' can "
+              "follow"
+            : "vector sets and is an active site, so that only Banyan 0.4 can follow it";
+    return {sets + ". SCAN 0 TYPE vectorset finds them", sets, "it cannot hold vector sets"};
   }
   std::vector<std::string_view> names, families;
   std::string_view plural;

@@ -13,12 +13,15 @@ namespace banyan::replication {
 using Extension = std::string_view;
 
 inline constexpr Extension kStreamsOfRedis8 = "rdb-14";
+inline constexpr Extension kVectorSets = "banyan-vector-sets";
+// An active site logs its vector sets in a form of its own (data/vector_sets/exact_element.h).
+inline constexpr Extension kVectorSetsOfSites = "banyan-exact-vectors";
 inline constexpr Extension kDocuments = "banyan-json";
 // The reply to the REPLCONF that announces kDocuments. The replica learns from it that the JSON
 // writes in the stream follow our rules.
 inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";
 
-// Returns each extension once: those of the opaque types, and then kStreamsOfRedis8.
+// Returns each extension once: those of the opaque types, and then the others.
 const std::vector<Extension>& all_extensions();
 
 // Why a replica that lacks an extension is refused.

@@ -60,7 +60,7 @@ struct ReplicaProfile {
   bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
   bool can_hold(Extension extension) const {
     return keeps_no_keys() || extensions.contains(extension) ||
-           (extension == kStreamsOfRedis8 && is_redis_8);
+           ((extension == kStreamsOfRedis8 || extension == kVectorSets) && is_redis_8);
   }
   // Only Banyan reads the formats of both Redis 8.8 and Valkey 9.1.
   bool reads_all_formats() const { return extensions.contains(kStreamsOfRedis8); }

@@ -178,9 +178,22 @@ Kernels::Products products(const float* first, const char* second, std::size_t c
   return sums;
 }
 
+float dot_of_floats(const char* first, const char* second, std::size_t count) {
+  const hn::ScalableTag<float> tag;
+  auto sums = hn::Zero(tag);
+  std::size_t at = 0;
+  for (; at + hn::Lanes(tag) <= count; at += hn::Lanes(tag))
+    sums =
+        hn::MulAdd(load_unaligned(tag, first + 4 * at), load_unaligned(tag, second + 4 * at), sums);
+  float sum = hn::GetLane(hn::SumOfLanes(tag, sums));
+  for (; at < count; ++at) sum += load<float>(first + 4 * at) * load<float>(second + 4 * at);
+  return sum;
+}
+
 void list_kernels(Kernels* all) {
   *all = {{dot<4>, unpack<4>}, {dot<8>, unpack<8>}, range,
-          round_to_steps,      squared_distance,    products};
+          round_to_steps,      squared_distance,    products,
+          dot_of_floats};
 }
 
 }  // namespace HWY_NAMESPACE

@@ -2,8 +2,8 @@
 // returns the best ones for this processor.
 //
 // Layout    *Packed* integers are 16-bit words, each with 2 integers of 8 bits or 4 of 4 bits. With
-//           W words, the integer number `part * W + word` is that part of the word, counted from the
-//           lowest bits. W is a multiple of 8.
+//           W words, the integer number `part * W + word` is that part of the word, counted from
+//           the lowest bits. W is a multiple of 8.
 // Threads   Any. No argument needs to be aligned.
 #pragma once
 
@@ -35,6 +35,7 @@ struct Kernels {
   // The second argument of these two holds floats too.
   float (*squared_distance)(const float* first, const char* second, std::size_t count);
   Products (*products)(const float* first, const char* second, std::size_t count);
+  float (*dot)(const char* first, const char* second, std::size_t count);  // of floats
 };
 
 Kernels kernels();

@@ -86,22 +86,25 @@ Result<> TargetCheck::check_type(const store::Entry& entry) {
                              command));
 }
 
-// A document travels as one argument: as the payload of RESTORE, or else as the text of JSON.SET.
-Result<> TargetCheck::check_document_size(const changes::Key& key, const store::Entry& entry) {
-  std::size_t bytes = values::DocumentBody::of(entry.body()).text_size();
+// A document or a vector set travels as one argument, which is the payload of RESTORE or the text
+// of JSON.SET.
+Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Entry& entry) {
+  const bool is_document = entry.type() == values::Type::document;
+  std::size_t bytes =
+      is_document ? values::DocumentBody::of(entry.body()).text_size() : entry.memory_bytes();
   if (bytes <= kLiveBatchBytes) return {};
   if (!argument_limit_) argument_limit_ = read_argument_limit(servers_);
   if (bytes <= *argument_limit_) return {};
   TRY_DO(try_write(key, entry.type()));
-  if (!forbids_restore_) bytes = keys::dump_value(entry).size();
+  if (!forbids_restore_ || !is_document) bytes = keys::dump_value(entry).size();
   if (bytes <= *argument_limit_) return {};
   too_large_.push_back(key);
   if (options_.is_best_effort) return {};
   return refused(kKeySubject, key.key,
-                 fmt::format("the document needs an argument of {} bytes, but only {} fit; raise "
+                 fmt::format("the {} needs an argument of {} bytes, but only {} fit; raise "
                              "proto-max-bulk-len and client-query-buffer-limit, or leave the key "
                              "out with --best-effort",
-                             bytes, *argument_limit_));
+                             is_document ? "document" : "vector set", bytes, *argument_limit_));
 }
 
 Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, UnixMs) {
@@ -109,7 +112,8 @@ Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, Unix
   TRY_DO(check_type(entry));
   keys_.push_back({database, std::string(entry.key())});
   facts_.push_back({entry.type(), memory_need_of(entry)});
-  if (entry.type() == values::Type::document) TRY_DO(check_document_size(keys_.back(), entry));
+  if (entry.type() == values::Type::document || entry.type() == values::Type::vector_set)
+    TRY_DO(check_whole_size(keys_.back(), entry));
   return keys_.size() < kBatchKeys ? Result<>() : check_batch();
 }
 

@@ -59,7 +59,7 @@ class TargetCheck final : public Target {
 
   Result<> look_for_slot_map();
   Result<> check_type(const store::Entry& entry);
-  Result<> check_document_size(const changes::Key& key, const store::Entry& entry);
+  Result<> check_whole_size(const changes::Key& key, const store::Entry& entry);
   Result<> check_batch();
   bool is_in_sample(std::size_t index, const std::string& server);
   Result<> try_write(const changes::Key& key, values::Type type);

@@ -247,6 +247,7 @@ bool FoldedWrites::change_string(const Step& step, const Write& write, const Edi
 // Returns false, without a change, unless the write puts cells that no open write has changed.
 bool FoldedWrites::join_put(const Step& step, const Write& write, const Edit& edit) {
   if (!joins_puts_ || edit.action != Edit::Action::put || write.name == short_name("hsetnx") ||
+      edit.type == Type::vector_set ||
       !std::ranges::all_of(edit.cells, [&](const Edit::Cell& each) {
         return cell_of(edit.type, each.name).writes.empty();
       }))

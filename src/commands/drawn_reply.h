@@ -6,14 +6,14 @@
 
 #include "commands/call.h"
 
-namespace banyan::collections {
+namespace banyan::commands {
 
 // Calls draw() `count` times; each call writes an element. Refuses what would take more than
 // kDrawnBytesMax, and stops when the client is over its own limit: nothing is sent to it any more.
 inline constexpr std::size_t kDrawnBytesMax = std::size_t{1} << 30;
 
 template <class Draw>
-Result<> reply_drawn(commands::Call& call, std::uint64_t count, const Draw& draw) {
+Result<> reply_drawn(Call& call, std::uint64_t count, const Draw& draw) {
   const resp::Output& output = call.reply.output();
   const std::size_t before = output.size();
   for (; count > 0 && !output.is_cut(); --count) {
@@ -31,4 +31,4 @@ inline Result<> check_drawn_count(std::uint64_t count) {
   return {};
 }
 
-}  // namespace banyan::collections
+}  // namespace banyan::commands

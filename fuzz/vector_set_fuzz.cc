@@ -1,0 +1,36 @@
+// Property: a saved vector set is refused, or loads as one in which a search returns as many
+// elements as asked for, from which all elements can be removed, and whose own saved form loads
+// too.
+#include "base/check.h"
+#include "data/persist/owned_entry.h"
+#include "data/persist/rdb_shape.h"
+#include "data/persist/value_module.h"
+#include "data/values/opaque_body.h"
+#include "data/vector_sets/similar.h"
+
+using namespace banyan;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::uint64_t id = persist::module_id(name_of(values::Type::vector_set), 0);
+  persist::RdbReader reader(Bytes(reinterpret_cast<const char*>(data), size));
+  const auto loaded = persist::load_module_value(reader, id, "key", {1, 2});
+  if (!loaded) {
+    CHECK(loaded.error().code() == Errc::corrupt || loaded.error().code() == Errc::need_more);
+    return 0;
+  }
+  const persist::OwnedEntry entry(*loaded);
+  vector_sets::VectorSet& set = values::VectorSetBody::of(entry->body());
+  std::string saved;
+  persist::ValueProgress progress;
+  CHECK(append_module_value(saved, *entry, persist::Compression::off, progress));
+  persist::RdbReader again(saved);
+  CHECK(again.length() == id);
+  const auto copy = persist::load_module_value(again, id, "key", {1, 2});
+  CHECK(copy && values::VectorSetBody::of(persist::OwnedEntry(*copy)->body()).size() == set.size());
+  while (set.size() != 0) {
+    CHECK(find_similar(set, set.at(0).vector(), {.count = 1, .width = 1}).size() == 1);
+    set.remove(set.at(set.size() / 2));
+    set.work();
+  }
+  return 0;
+}
