@@ -210,6 +210,21 @@ TEST(PackedTableTest, is_cleared_in_steps_and_counts_its_memory) {
   EXPECT_LE(table.memory_bytes(), nothing + 8);
 }
 
+TEST(PackedTableTest, a_value_that_fills_a_size_class_takes_no_larger_one) {
+  PackedTable table(PackedTable::Kind::hash, {1, 2});
+  for (int i = 0; i < 100; ++i) {
+    const std::string member = std::to_string(i);
+    table.insert({member, std::string(1536, static_cast<char>(i))}, table.hash_of(member));
+  }
+  EXPECT_LT(table.memory_bytes(), 100U * 1620);
+  for (const std::size_t size : {1536U, 1537U, 512U, 3U, 2048U}) {
+    const std::string value(size, 'x');
+    table.replace(table.find("7", table.hash_of("7")), value, kNoExpiry);
+    EXPECT_EQ(table.item(table.find("7", table.hash_of("7"))).value, value);
+  }
+  EXPECT_EQ(table.item(table.find("8", table.hash_of("8"))).value, std::string(1536, 8));
+}
+
 TEST(PackedTableTest, room_made_beforehand_changes_nothing_that_is_seen) {
   PackedTable table(PackedTable::Kind::hash, kSecret);
   Model model;

@@ -28,7 +28,9 @@ struct ValuePiecesTest : testing::TestWithParam<Compression> {
   static OwnedEntry made(Type type) { return OwnedEntry(Entry::make_collection("key", type)); }
   std::string text() {
     const std::size_t size = rng.chance(0.02) ? rng.below(1000) : rng.below(30);
-    return std::to_string(rng.next()) + std::string(size, 'x');
+    std::string text = std::to_string(rng.next()) + std::string(size, 'x');
+    if (size > 800) text.resize(1024);  // a hash keeps such a value in a block of its own
+    return text;
   }
   OwnedEntry set_of(int size) {
     OwnedEntry entry = made(Type::set);

@@ -337,6 +337,16 @@ std::string search(TestSites& sites, const std::function<std::string(RandomExpir
   return shortest;
 }
 
+TEST(Expiry, a_removal_outlasts_a_time_in_which_the_key_has_another_type) {
+  TestSites sites(3, true);
+  for (TestSite& site : sites) site.start();
+  play(sites,
+       "c ZADD k 1 gone; PEXPIRE k 40 | +10 | a ZADD k 2 kept | a<c | +10 | c PERSIST k | "
+       "c ZREM k gone | +25 | a SADD k other");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(value_of(sites[2], "k"), "kept=2");
+}
+
 TEST(Expiry, sites_agree_whatever_expires_and_is_renewed) {
   for (const unsigned count : {2U, 3U, 4U}) {
     TestSites sites(count);
