@@ -58,7 +58,8 @@ def run(server: Server, commands: Sequence[Command], depth: int, clients: int = 
                     replies += socket.recv(1 << 20)
                 if replies.startswith(b"-") or b"\r\n-" in replies:
                     raise SystemExit(f"a command has failed: {replies[:200]!r}")
-        return (processor_seconds(server.process.pid) - before) / len(commands) * 1e6
+        seconds = processor_seconds(server.process.pid) - before
+    return seconds / len(commands) * 1e6
 
 
 def read_entries() -> list[str]:

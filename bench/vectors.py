@@ -27,7 +27,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import numpy  # type: ignore[import-not-found]
+import numpy
 from documents import figure_of
 from load import Client, Server, request
 from requests import processor_seconds, split_cores
@@ -153,7 +153,7 @@ def build_banyan(server: Server, data: Data) -> tuple[Ask, float]:
     return lambda width: ask_server(server, searches(data, width)), seconds
 
 
-def build_redis(server: Server, data: Data) -> tuple[Ask, float]:
+def build_set(server: Server, data: Data) -> tuple[Ask, float]:
     seconds = send(server, [("VADD", "s", "FP32", row.tobytes(), f"k:{n}")
                             for n, row in enumerate(data.base)], 100)[1]
     return lambda width: ask_server(server, [
@@ -167,7 +167,7 @@ def timed(work: Callable[[], Any]) -> tuple[Any, float]:
 
 
 def build_hnswlib(data: Data) -> tuple[Ask, float]:
-    import hnswlib  # type: ignore[import-not-found]
+    import hnswlib
     index = hnswlib.Index("ip" if data.is_cosine else "l2", data.base.shape[1])
     index.init_index(len(data.base), 16, 200)
     index.set_num_threads(1)
@@ -179,7 +179,7 @@ def build_hnswlib(data: Data) -> tuple[Ask, float]:
 
 
 def build_faiss(data: Data, storage: str) -> tuple[Ask, float]:
-    import faiss  # type: ignore[import-not-found]
+    import faiss
     faiss.omp_set_num_threads(1)
     index = faiss.index_factory(data.base.shape[1], f"HNSW16,{storage}")
     index.hnsw.efConstruction = 200
@@ -207,7 +207,8 @@ def compare_peers(data: Data, servers: list[Server], chart: str | None) -> None:
     built = {"Banyan": build_banyan(servers[0], data), "hnswlib": build_hnswlib(data),
              "Faiss": build_faiss(data, "Flat"), "Faiss, 8 bits": build_faiss(data, "SQ8")}
     if len(servers) > 1 and data.is_cosine:  # vector sets have no other metric
-        built["Redis"] = build_redis(servers[1], data)
+        built["Redis, set"] = build_set(servers[1], data)
+        built["Banyan, set"] = build_set(servers[0], data)
     truth = data.truth()
     curves: dict[str, list[tuple[float, float]]] = {name: [] for name in built}
     for width in WIDTHS:
@@ -232,14 +233,15 @@ def draw(curves: dict[str, list[tuple[float, float]]]) -> str:
 
     def text(x: int, y: int, words: object, more: str = 'text-anchor="middle"') -> str:
         return f'<text x="{x}" y="{y}" {more}>{words}</text>'
-    parts = ['<rect width="640" height="330" fill="#fff"/>', text(290, 324, "Recall of the best ten"),
+    parts = ['<rect width="640" height="330" fill="#fff"/>',
+             text(290, 324, "Recall of the best ten"),
              text(10, 16, "Queries a second on one core", "")]
     for step in range(6):
         y = place(0.9, top * step / 5)[1]
         parts += [f'<path d="M70 {y}H510" stroke="#ddd"/>',
                   text(62, y + 4, f"{top * step // 5:,}", 'text-anchor="end"'),
                   text(place(0.9 + step / 50, 0)[0], 306, f"{0.9 + step / 50:.2f}")]
-    colours = ("#1b7f3b", "#555", "#2b6cb0", "#805ad5", "#c53030")
+    colours = ("#1b7f3b", "#555", "#2b6cb0", "#805ad5", "#c53030", "#b7791f")
     for number, (colour, (name, curve)) in enumerate(zip(colours, curves.items())):
         first = [(0.9, rate_at(curve, 0.9))] if curve[0][0] < 0.9 else []
         points = " ".join("%d,%d" % place(*each) for each in first + curve if each[0] >= 0.9)
