@@ -183,6 +183,10 @@ void Coder::unpack(const char* code, Target& target) const {
 
 float Coder::estimate(const Target& target, const char* code) const {
   const bool is_product = space_.metric == Metric::inner_product;
+  // Only the zero vector has no error. It is at a right angle to every vector.
+  if (space_.metric == Metric::cosine &&
+      (target.head.error == 0 || load<CodeHead>(code).error == 0)) [[unlikely]]
+    return 2;
   if (bits_ == 0) {
     const float* const floats = target.floats.data();
     code += sizeof(CodeHead);

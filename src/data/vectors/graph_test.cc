@@ -113,8 +113,8 @@ TEST(Coder, the_bounds_hold_for_huge_tiny_and_constant_elements) {
 
 class Collection {
  public:
-  explicit Collection(std::uint32_t dimension)
-      : options{{Element::float32, Metric::l2, dimension}, 8, 40} {}
+  explicit Collection(std::uint32_t dimension, Metric metric = Metric::l2)
+      : options{{Element::float32, metric, dimension}, 8, 40} {}
 
   void put(Owner owner, std::string vector = "") {
     erase(owner);
@@ -218,16 +218,37 @@ TEST(Graph, a_saved_graph_spares_the_linking_and_a_damaged_one_only_costs_time) 
   EXPECT_GE(all.recall(), 0.96);
 }
 
+void expect_that_equal_vectors_hide_none(Metric metric, float element, bool come_first) {
+  Collection all(12, metric);
+  const auto vector_of = [](const auto& draw) {
+    std::string vector;
+    for (int i = 0; i < 12; ++i) CHECK(append_element(Element::float32, draw(), vector));
+    return vector;
+  };
+  const std::string same = vector_of([&] { return element; });
+  std::vector<Owner> others;
+  for (Owner owner = 0; owner < 900; ++owner) {
+    const bool is_same = come_first ? owner < 600 : owner % 3 != 0;
+    all.put(owner, is_same ? same : vector_of([&] { return all.rng.unit() - 0.5; }));
+    if (!is_same) others.push_back(owner);
+    (void)all.rest();
+  }
+  const auto is_found = [&](Owner owner) {
+    return all.search(all.items[owner].second, 20).contains(owner);
+  };
+  // With L2 they lie at the centre, where even a single vector costs some recall.
+  EXPECT_GE(std::ranges::count_if(others, is_found), metric == Metric::l2 ? 255 : 297);
+  EXPECT_GE(all.search(same, 900).size(), 890U);
+}
+
 TEST(Graph, equal_vectors_hide_no_other_one) {
-  Collection all(8);
-  const std::string same = draw_vector(all.rng, all.options.space);
-  for (Owner owner = 0; owner < 600; ++owner) all.put(owner, owner % 2 == 0 ? same : "");
-  (void)all.rest();
-  int found = 0;
-  for (Owner owner = 1; owner < 600; owner += 2)
-    found += all.search(all.items[owner].second, 20).contains(owner) ? 1 : 0;
-  EXPECT_GE(found, 290);
-  EXPECT_EQ(all.search(same, 20).size(), 20U);
+  for (const Metric metric : {Metric::l2, Metric::cosine})
+    for (const float element : {0.0F, 0.1F})
+      for (const bool come_first : {false, true}) {
+        SCOPED_TRACE(testing::Message()
+                     << int{std::to_underlying(metric)} << " " << element << " " << come_first);
+        expect_that_equal_vectors_hide_none(metric, element, come_first);
+      }
 }
 
 TEST(Graph, searches_and_changes_run_beside_a_job) {

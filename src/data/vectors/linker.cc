@@ -5,6 +5,16 @@
 #include "base/check.h"
 
 namespace banyan::vectors {
+namespace {
+
+// Of equal vectors, the same one always comes first. All the others link to it, and so does the
+// rest of the graph. A walk that begins among them therefore finds its way out.
+void sort_nearest_first(std::vector<Neighbour>& all) {
+  std::ranges::sort(all, {},
+                    [](const Neighbour& each) { return std::pair(each.estimate, each.node); });
+}
+
+}  // namespace
 
 std::vector<NodeId> Linker::links_of(NodeId node, unsigned level) const {
   std::vector<NodeId> links;
@@ -34,7 +44,7 @@ std::vector<Neighbour> Linker::rank(NodeId node, const std::vector<NodeId>& othe
   for (const NodeId other : others)
     if (other != node && nodes.is_live(other))
       ranked.push_back({nodes.coder().estimate(centre_, nodes.code(other)), other});
-  std::sort(ranked.begin(), ranked.end());
+  sort_nearest_first(ranked);
   return ranked;
 }
 
@@ -87,7 +97,7 @@ void Linker::find_links(NodeId node) {
     if (found.empty() && start.node != first)
       (void)walk.search(walk.descend(first, nodes.head(first).level), level, width, is_other,
                         found);
-    std::sort(found.begin(), found.end());
+    sort_nearest_first(found);
     if (!found.empty()) start = found.front();
     links.clear();
     choose(found, nodes.capacity(level), links);
@@ -106,24 +116,30 @@ void Linker::link(NodeId node) {
 }
 
 // The nearest node that has room links to the orphan. If none has, the nearest one gives up a link
-// that is not the last to its target.
+// that is not the last to its target, or that the orphan can continue. The walk begins at the
+// entry, since a node that is reached only through the orphan would be of no use.
 void Linker::adopt_orphans() {
   std::vector<Neighbour> found;
   for (const NodeId orphan : std::exchange(orphans_, {})) {
-    if (nodes.head(orphan).incoming != 0 || !nodes.is_live(orphan)) continue;
+    if (nodes.head(orphan).incoming != 0 || !nodes.is_live(orphan) || entry.load() == kNoNode)
+      continue;
     nodes.coder().unpack(nodes.code(orphan), target_);
     Walk walk(nodes, target_);
-    (void)walk.search({0, orphan}, 0, nodes.capacity(0), {}, found);
+    (void)walk.search(walk.descend(entry.load(), 0), 0, nodes.capacity(0), {}, found);
     std::erase_if(found, [orphan](const Neighbour& each) { return each.node == orphan; });
-    std::sort(found.begin(), found.end());
+    // The first of equal vectors needs its room for the ways out, so it comes last here.
+    std::ranges::sort(found, {},
+                      [](const Neighbour& each) { return std::pair(each.estimate, ~each.node); });
     const auto roomy = std::ranges::find_if(
         found, [&](const Neighbour& each) { return nodes.list(each.node, 0).back() == kNoNode; });
     if (roomy != found.end()) add_link(roomy->node, 0, orphan);
     for (auto each = found.begin(); each != found.end() && nodes.head(orphan).incoming == 0;
          ++each) {
       std::vector<NodeId> links = links_of(each->node, 0);
-      NodeId& richest = *std::ranges::max_element(
-          links, {}, [&](NodeId other) { return nodes.head(other).incoming; });
+      NodeId& richest =
+          *std::ranges::max_element(links.begin() + 1, links.end(), {},
+                                    [&](NodeId other) { return nodes.head(other).incoming; });
+      if (nodes.list(orphan, 0).back() == kNoNode) add_link(orphan, 0, richest);
       if (nodes.head(richest).incoming < 2) continue;
       richest = orphan;
       set_links(each->node, 0, links);
