@@ -228,6 +228,20 @@ Result<bool> is_ours_running(RemoteServer& server) {
   return true;
 }
 
+Result<> examine_vector_sets(RemoteServer& redis, RemoteServer& ours, const Fields& before) {
+  const auto additions = [](const Fields& commands) {
+    const std::string& line =
+        field(commands, commands.contains("cmdstat_VADD") ? "cmdstat_VADD" : "cmdstat_vadd");
+    return parse_int(resp::info_item(line, "calls")).value_or(0);
+  };
+  TRY(const Fields run, redis.info("commandstats"));
+  TRY(const Fields received, ours.info("commandstats"));
+  if (additions(run) - additions(before) == additions(received)) return {};
+  return fail(
+      "Clients have sent VADD during the copy, and Redis does not replicate one that changes an "
+      "existing element. Suspend the applications that send VADD, and try again.");
+}
+
 Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
   TRY(const Fields leader, ours.info());
   if (!leader.contains("banyan_version") || field(leader, "role") != "master")

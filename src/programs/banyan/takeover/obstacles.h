@@ -21,6 +21,12 @@ Result<> examine_memory(doctor::RemoteServer& replica, bool allows_eviction);
 // Returns true if a server with this INFO has evicted keys since its INFO `before`, or is about to.
 bool loses_keys(const doctor::Fields& info, const doctor::Fields& before);
 
+// Checks that `ours` has run every VADD of `redis`, while writes are paused and it has caught up.
+// Redis does not replicate one that changes an existing element. `before` is the section
+// Commandstats of its INFO from before `ours` started.
+Result<> examine_vector_sets(doctor::RemoteServer& redis, doctor::RemoteServer& ours,
+                             const doctor::Fields& before);
+
 // For --back: checks that `ours` is the primary and `redis` is its replica.
 Result<> examine_pair(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
 

@@ -225,6 +225,7 @@ Result<> Takeover::move_data_aside(const config::Persistence& names) {
 
 Result<std::uint16_t> Takeover::follow_and_exchange(RemoteServer& old, RemoteServer& ours,
                                                     std::uint16_t port) {
+  TRY(const Fields commands, old.info("commandstats"));
   TRY_DO(start_server(options_));
   TRY_DO(wait_until_it_answers(ours));
   fmt::print("Banyan has started and is copying the data.\n");
@@ -234,9 +235,12 @@ Result<std::uint16_t> Takeover::follow_and_exchange(RemoteServer& old, RemoteSer
   TRY_DO(examine_memory(ours, options_.allows_eviction));
   TRY_DO(old.ask(
       {"CONFIG", "SET", "masteruser", ours.access().user, "masterauth", ours.access().password}));
+  const auto verify = [&]() -> Result<> {
+    TRY_DO(examine_vector_sets(old, ours, commands));
+    return check_still_durable(old, ours, stats);
+  };
   return exchange({.server = old, .other_ports = ports_after(port)},
-                  {.server = ours, .other_ports = {}}, port,
-                  [&] { return check_still_durable(old, ours, stats); });
+                  {.server = ours, .other_ports = {}}, port, verify);
 }
 
 void Takeover::restore(RemoteServer& ours) {
