@@ -1,7 +1,10 @@
 """Vector sets beside those of Redis 8.8: replies, files and the stream, in both directions."""
 import random
 import shutil
+import struct
+import threading
 
+from programs.takeover_test import Old
 from lib import peers
 from lib.compare import alike
 from lib.nodes import Node, Nodes
@@ -141,6 +144,46 @@ def test_a_vector_that_only_redis_accepts_does_not_stop_its_replica(nodes: Nodes
     nodes.wait_in_step(theirs, ours)
     ours.call("DEBUG", "RELOAD")
     assert ours.call("VSIM", "s", "VALUES", 2, 1, 2) == [b"sound", b"odd"]
+
+
+@peers.needs("redis")
+def test_redis_reaches_every_element_of_a_graph_that_is_unlinked_or_narrow(nodes: Nodes):
+    ours, theirs = (peers.start(nodes, name, **SETTINGS) for name in ("banyan", "redis"))
+    stored = struct.pack("<4I4f", 2, 0, 16, 0, 1, 0, 1, 0)
+    with ours.client() as client:
+        client.pipeline([("VADD", "unlinked", "STORED", stored, name) for name in range(1000)])
+        client.pipeline([("VADD", "equal", "VALUES", 2, 1, 1, name) for name in range(1500)])
+        client.pipeline([("VREM", "equal", name) for name in range(0, 1500, 3)])
+    for key in ("unlinked", "equal"):
+        theirs.call("RESTORE", key, 0, ours.call("DUMP", key))
+        # With a positive count, Redis would search for ever if it could reach too few.
+        assert len(set(theirs.call("VRANDMEMBER", key, -3000))) > 500
+
+
+@peers.needs("redis")
+def test_a_takeover_loses_no_change_of_an_element(nodes: Nodes):
+    old = Old(nodes, program=peers.server("redis"))
+    is_done = threading.Event()
+
+    def change() -> None:
+        with old.redis.client() as client:
+            for number in range(10_000_000):
+                if is_done.is_set():
+                    return
+                client.call("VADD", "s", "VALUES", 2, 1, number, "moving", "NOQUANT")
+    changer = threading.Thread(target=change)
+    changer.start()
+    try:
+        wait_until(lambda: old.redis.call("EXISTS", "s"), "the set exists")
+        assert "Clients have sent VADD" in old.take_over("--yes", status=1)
+        is_done.set()
+        changer.join()
+        vector = old.redis.call("VEMB", "s", "moving")
+        assert "with all data" in old.take_over("--yes")
+        assert old.redis.call("VEMB", "s", "moving") == vector
+    finally:
+        is_done.set()
+        old.end()
 
 
 @peers.needs("valkey")

@@ -1,6 +1,7 @@
 #include "data/vector_sets/saved_set.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <deque>
@@ -17,6 +18,17 @@ constexpr std::uint64_t kHasProjection = 1, kHasAttributes = 2;
 constexpr std::size_t kSavedLinksMax = 4UL * kLinksMax;  // in one list, for Redis
 constexpr std::size_t kWorkOfLink = 16;
 
+// Returns the two lower ids to which an element has shortcuts. Requires: `id` is at least 2.
+std::array<std::uint64_t, 2> shortcuts_of(std::uint64_t id) {
+  const std::uint64_t hash = vectors::fingerprint_of({reinterpret_cast<char*>(&id), sizeof id});
+  return {1 + (hash >> 32) % (id - 1), 1 + (hash & 0xffff'ffff) % (id - 1)};
+}
+
+bool is_shortcut(std::uint64_t one, std::uint64_t other) {
+  const auto [low, high] = std::minmax(one, other);
+  return high >= 2 && std::ranges::count(shortcuts_of(high), low) != 0;
+}
+
 // The links of a set that is being saved.
 class MutualLinks {
  public:
@@ -25,8 +37,9 @@ class MutualLinks {
     Row& row = rows_.emplace_back();
     Lists lists;
     if (set.look_at(node, &lists) == nullptr) return 0;
-    row.is_provisional = lists[0].empty();
-    row.levels = static_cast<std::uint8_t>(row.is_provisional ? 1 : lists.size());
+    nodes_by_id_.push_back(node);
+    row.id = static_cast<std::uint32_t>(nodes_by_id_.size() - 1);
+    row.levels = static_cast<std::uint8_t>(lists[0].empty() ? 1 : lists.size());
     for (unsigned level = 0; level < row.levels; ++level)
       list(node, level) = std::move(lists[level]);
     return kWorkOfLink * row.lowest.size();
@@ -35,19 +48,17 @@ class MutualLinks {
   std::size_t complete(NodeId node) {
     Row& row = rows_[node];
     if (row.levels == 0) return 0;
-    const std::size_t work = 4 * kWorkOfLink * row.lowest.size();
     for (unsigned level = 0; level < row.levels; ++level)
       std::erase_if(list(node, level), [&](NodeId other) { return !answer(other, level, node); });
-    row.is_provisional |= row.lowest.empty();
-    if (previous_ != vectors::kNoNode && (row.is_provisional || is_provisional(previous_)) &&
-        row.lowest.size() < kSavedLinksMax && answer(previous_, 0, node))
-      (void)answer(node, 0, previous_);
-    previous_ = node;
-    return work;
+    if (row.id >= 2)
+      for (const std::uint64_t id : shortcuts_of(row.id))
+        if (row.lowest.size() < kSavedLinksMax && answer(nodes_by_id_[id], 0, node))
+          (void)answer(node, 0, nodes_by_id_[id]);
+    return 4 * kWorkOfLink * row.lowest.size();
   }
 
   unsigned levels(NodeId node) const { return rows_[node].levels; }
-  bool is_provisional(NodeId node) const { return rows_[node].is_provisional; }
+  std::uint64_t id(NodeId node) const { return rows_[node].id; }
   std::vector<NodeId>& list(NodeId node, unsigned level) {
     return level == 0 ? rows_[node].lowest : upper_[{node, level}];
   }
@@ -55,8 +66,8 @@ class MutualLinks {
  private:
   struct Row {
     std::vector<NodeId> lowest;
+    std::uint32_t id = 0;     // in the file
     std::uint8_t levels = 0;  // 0 if the node has no element
-    bool is_provisional = false;
   };
 
   // Makes sure that `from` links to `to`. Returns false if it cannot.
@@ -71,7 +82,7 @@ class MutualLinks {
 
   std::deque<Row> rows_;
   std::map<std::pair<NodeId, unsigned>, std::vector<NodeId>> upper_;
-  NodeId previous_ = vectors::kNoNode;
+  std::deque<NodeId> nodes_by_id_{vectors::kNoNode};  // Redis does not accept the id 0
 };
 
 void save_projection(FigureWriter& out, const Form& form) {
@@ -89,7 +100,6 @@ void save_projection(FigureWriter& out, const Form& form) {
 }
 
 // These are the parameters of version 0, for which Redis itself finds the worst link of each list.
-// It does not accept the id 0.
 void save_parameters(FigureWriter& out, const Form& form, const Element& element,
                      MutualLinks& links) {
   const NodeId node = element.node;
@@ -97,14 +107,14 @@ void save_parameters(FigureWriter& out, const Form& form, const Element& element
   for (unsigned level = 0; level < links.levels(node); ++level)
     count += 2 + links.list(node, level).size();
   out.number(count);
-  out.number(std::uint64_t{node} + 1);
+  out.number(links.id(node));
   out.number(links.levels(node) - 1);
   for (unsigned level = 0; level < links.levels(node); ++level) {
     const std::vector<NodeId> list = std::move(links.list(node, level));
     const std::size_t usual = level != 0 ? form.links : 2UL * form.links;
     out.number(list.size());
-    out.number(std::max(list.size(), links.is_provisional(node) ? usual - 1 : usual));
-    for (const NodeId other : list) out.number(std::uint64_t{other} + 1);
+    out.number(std::max(list.size(), usual));
+    for (const NodeId other : list) out.number(links.id(other));
   }
   out.number(std::bit_cast<std::uint64_t>(scale_of(element.vector())));
 }
@@ -156,9 +166,12 @@ class SetLoader {
     if (vector.size() != set_.form().stored_bytes())
       return in_.corrupt("a vector has the wrong length");
     TRY_DO(read_parameters());
-    store_to(vector.data() + components.size(), parameters_.back());
+    auto scale = std::bit_cast<Scale>(parameters_.back());
+    // Redis leaves the range undefined where it does not use it.
+    if (set_.form().quantisation != Quantisation::int8) scale.range = 0;
+    store_to(vector.data() + components.size(), scale);
     const std::size_t size = set_.size();
-    const bool is_linked = parameters_[3] >= 2UL * set_.form().links;
+    const bool is_linked = links_[0] != 0;
     const auto level =
         is_linked ? std::optional(static_cast<unsigned>(parameters_[1] & 0xff)) : std::nullopt;
     const NodeId node = set_.put(name, vector, attributes, level).node;
@@ -187,8 +200,11 @@ class SetLoader {
       if (at + extra >= size || parameters_[at] >= size - at - extra)
         return in_.corrupt("the links of an element are incomplete");
       const std::size_t count = parameters_[at];
-      links_.push_back(count);
-      for (std::size_t i = 0; i < count; ++i) links_.push_back(parameters_[at + 2 + i]);
+      const std::size_t count_at = links_.size();
+      links_.push_back(0);
+      for (const std::uint64_t other : std::span(parameters_).subspan(at + 2, count))
+        if (level != 0 || !is_shortcut(parameters_[0], other)) links_.push_back(other);
+      links_[count_at] = links_.size() - count_at - 1;
       at += count + extra;
     }
     parameters_.resize(at + 1);

@@ -1,9 +1,9 @@
 // Vector sets as Redis saves them, which is with their graphs.
 //
-// How it works  Redis demands that every link goes both ways, and finds no element without links.
-//               Saving therefore first copies the links, and adds the missing reverse ones. An
-//               element that has none gets *provisional* links to those beside it in the file.
-//               They are recognised by a capacity of less than 2 M, and are not loaded again.
+// How it works  Redis demands that every link goes both ways, so saving first copies the links, and
+//               adds the missing reverse ones. VRANDMEMBER in Redis never ends unless a short
+//               random walk can reach most elements. Each element therefore also gets *shortcuts*
+//               to two earlier ones. They follow from the ids alone, and are not loaded again.
 // Threads       None.
 // Failure       load_vector_set(): corrupt, or what the reader says. Links that lead nowhere are
 //               left out, since they are only a hint.
