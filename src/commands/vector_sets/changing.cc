@@ -137,17 +137,17 @@ Result<> vsetattr(Call& call) {
 }
 
 constexpr CommandSpec kChangingTable[] = {
-    on_vector_set({.name = "vadd",
-                   .summary = "Adds an element to a vector set, or replaces its vector.",
-                   .complexity = "O(log(N)) for a set of N elements.",
-                   .since = "8.0.0",
-                   .arity = at_least(5),
-                   .flags = Flag::write | Flag::deny_oom,
-                   .syntax =
-                       "key [REDUCE dim:integer] <format: FP32 blob | values: VALUES count:integer "
-                       "value:double...> element [CAS] [quantisation: NOQUANT | Q8 | BIN] "
-                       "[EF width:integer] [SETATTR attributes] [M links:integer]",
-                   .run = vadd}),
+    on_vector_set(
+        {.name = "vadd",
+         .summary = "Adds an element to a vector set, or replaces its vector.",
+         .complexity = "O(log(N)) for a set of N elements.",
+         .since = "8.0.0",
+         .arity = at_least(5),
+         .flags = Flag::write | Flag::deny_oom,
+         .syntax = "key [REDUCE dim:integer] <format: FP32 blob | <values: VALUES count:integer "
+                   "value:double...>> element [CAS] [quantisation: NOQUANT | Q8 | BIN] "
+                   "[EF width:integer] [SETATTR attributes] [M links:integer]",
+         .run = vadd}),
     on_vector_set({.name = "vrem",
                    .summary = "Removes an element from a vector set.",
                    .complexity = "O(log(N)) on average for a set of N elements.",

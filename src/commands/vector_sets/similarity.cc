@@ -107,8 +107,8 @@ constexpr CommandSpec kSimilarityTable[] = {
          .since = "8.0.0",
          .arity = at_least(4),
          .flags = Flag::readonly,
-         .syntax = "key <example: ELE element | FP32 blob | values: VALUES dim:integer "
-                   "value:double...> [WITHSCORES] [WITHATTRIBS] [COUNT count:integer] "
+         .syntax = "key <example: ELE element | FP32 blob | <values: VALUES dim:integer "
+                   "value:double...>> [WITHSCORES] [WITHATTRIBS] [COUNT count:integer] "
                    "[EPSILON delta:double] [EF width:integer] [FILTER expression] "
                    "[FILTER-EF effort:integer] [TRUTH] [NOTHREAD]",
          .run = vsim}),
