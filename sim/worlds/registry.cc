@@ -71,7 +71,7 @@ constexpr WorldSpec kWorlds[] = {
      .summary =
          "whole servers with an index: each answer equals a scan of the keys, or is an error",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {
-       TRY_DO(run_search_world(seed, trace));
+       TRY_DO(run_indexes_world(seed, trace));
        return {};
      }},
     {.name = "key_migration",

@@ -259,7 +259,7 @@ bool SearchScenario::is_empty_everywhere() {
 
 }  // namespace
 
-Result<SearchReport> run_search_world(std::uint64_t seed, bool trace) {
+Result<SearchReport> run_indexes_world(std::uint64_t seed, bool trace) {
   return SearchScenario(seed, trace).run();
 }
 

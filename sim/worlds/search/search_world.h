@@ -21,6 +21,6 @@ struct SearchReport {
   std::uint64_t answers = 0, hits = 0, errors = 0, moved_slots = 0;
 };
 
-Result<SearchReport> run_search_world(std::uint64_t seed, bool trace = false);
+Result<SearchReport> run_indexes_world(std::uint64_t seed, bool trace = false);
 
 }  // namespace banyan::sim

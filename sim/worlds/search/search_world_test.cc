@@ -11,8 +11,8 @@ TEST(SearchWorld, holds_and_the_same_seed_gives_the_same_events) {
   SearchReport sum;
   const Seeds seeds = seeds_for_test(20);
   for (const std::uint64_t seed : seeds) {
-    const auto first = run_search_world(seed);
-    const auto second = runs_twice(seeds) ? run_search_world(seed) : first;
+    const auto first = run_indexes_world(seed);
+    const auto second = runs_twice(seeds) ? run_indexes_world(seed) : first;
     ASSERT_TRUE(first && second) << "dev sim indexes --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
     sum.answers += first->answers;
