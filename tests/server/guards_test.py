@@ -21,9 +21,10 @@ NOT_TRIED = ("acl", "client", "config", "debug", "failover", "monitor", "psync",
 WITHOUT_KEYS = ("flushall", "flushdb", "swapdb", "function")
 ATTEMPTS_FOR_WRITES = 1500
 # The table does not describe the arguments of these closely enough to derive an example.
-INDEX_CHANGES = {words[0].decode(): words for words in map(bytes.split, (
+GIVEN_CHANGES = {words[0].decode(): words for words in map(bytes.split, (
     b"ft.create new SCHEMA a TAG", b"ft.alter index SCHEMA ADD b TAG", b"ft.drop index",
     b"ft.dropindex index DD", b"ft.aliasadd new index", b"ft.aliasupdate new index",
+    b"vrem vectors a", b"vsetattr vectors a {}",
     b"ft.aliasdel alias", b"ft._merge indexes-1:\x05index" + b"\xff" * 8 + b"\x01\x00"))}
 
 
@@ -40,14 +41,16 @@ class Subject:
         if command.group == "search":
             self.client.call("FT.CREATE", "index", "SCHEMA", "a", "TAG")
             self.client.call("FT.ALIASADD", "alias", "index")
+        if command.name in ("vrem", "vsetattr"):
+            self.client.call("VADD", "vectors", "VALUES", 1, 1, "a")
 
     def find_change(self, command: Command) -> list[bytes] | None:
         """Returns an example of the command that changes data."""
         self.fill(command)
         examples = Examples(command, payload=self.client.call("DUMP", TAG + b"string0"))
         tried = list(examples.with_each_option(10, 2))
-        if command.name in INDEX_CHANGES:
-            tried.insert(0, INDEX_CHANGES[command.name])
+        if command.name in GIVEN_CHANGES:
+            tried.insert(0, GIVEN_CHANGES[command.name])
         elif "write" in command.flags:
             tried += [examples.one() for _ in range(ATTEMPTS_FOR_WRITES)]
         before = self.state()
