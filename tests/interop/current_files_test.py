@@ -27,8 +27,9 @@ def lacking(ours: Node, theirs: Node) -> set[str]:
              if not ours.call("CONFIG", "GET", name)}
     table = read_table(ours.client())
     for name, command in read_table(theirs.client()).items():
+        name = name.lower()  # Redis spells the commands of vector sets in capitals
         if name not in table:
-            found.add(f"command {name.lower()}")
+            found.add(f"command {name}")
         else:
             found |= {f"option {name} {token.decode()}" for token in
                       tokens_in(command.arguments) - tokens_in(table[name].arguments)}
