@@ -54,7 +54,10 @@ void MigrationSource::on(const Event& event, const View& view, Replicas replicas
                    on_reply(e.reply, now, out);
                  },
                  [&](const Refused& e) { fail("the target replied: " + e.error, false, out); },
-                 [&](const CopyFailed& e) { fail(e.why, false, out); },
+                 [&](const CopyFailed& e) {
+                   // With the grant, the copy has done its work.
+                   if (stage_ != Stage::granted) fail(e.why, false, out);
+                 },
                  [&](const Copied&) {
                    enter(Stage::following);
                    out.push_back(SendWrites{});

@@ -100,6 +100,15 @@ TEST_F(MigrationSourceTest, ends_when_the_target_serves_the_slots) {
   EXPECT_TRUE(out.empty());
 }
 
+TEST_F(MigrationSourceTest, succeeds_if_the_source_copies_the_target_before_the_last_reply) {
+  grant();
+  view = {.is_primary = false, .to = view.to};
+  tell(CopyFailed{"the data were replaced"});
+  reply_ok();
+  tick();
+  EXPECT_EQ(migration.state, State::success);
+}
+
 TEST_F(MigrationSourceTest, writes_follow_the_copy_and_stop_at_the_pause) {
   copy();
   EXPECT_FALSE(find<SendWrites>()) << "an older value of the copy would replace a newer one";
