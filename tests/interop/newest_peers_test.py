@@ -167,12 +167,13 @@ def test_a_compressed_snapshot_loads_unless_it_is_damaged(nodes: Nodes):
     node = nodes.banyan(rdbcompression="no")
     data, path = stopped_with_data(node, "SAVE"), node.folder / "dump.rdb"
     snapshot = path.read_bytes()
+    shortened = snapshot[:snapshot.index(bytes(3_000_000)) + 1000]  # it ends within a value
     for tool in ("lz4", "zstd"):
         whole = compressed(snapshot, tool)
         for damaged, reason in ((whole[:-2], "truncated"),
                                 (whole[:-1] + bytes([whole[-1] ^ 1]), "cannot be decompressed"),
                                 (whole[:4] + b"\7" + whole[5:], "codec 7"),
-                                (compressed(snapshot[:-99], tool), "end before the RDB")):
+                                (compressed(shortened, tool), "end before the RDB")):
             path.write_bytes(damaged)
             assert not checks("rdb", path)
             assert reason in "".join(node.start_in_vain())
