@@ -346,8 +346,10 @@ bool RequestDispatcher::give_up(Request& request) {
   if (was_sent) --link.live;
   const bool had_lease = request.has_lease;
   end_lease(request);
-  if (had_lease)
+  if (had_lease) {
+    (void)link.take_requests();     // it has only this request
     server.give_back(link, false);  // closes the link, so that the server stops the command
+  }
   if (had_lease || !was_sent) {
     release(request);
   } else {

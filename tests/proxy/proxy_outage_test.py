@@ -218,6 +218,24 @@ def test_subscribing_at_a_frozen_server_ends_with_the_timeout(nodes: Nodes):
             client.pipeline([("PSUBSCRIBE", "*")])[0])
 
 
+def test_a_write_that_is_in_transit_on_an_abandoned_connection_never_runs(nodes: Nodes):
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server), "--timeout", "1500")
+    with proxy.client() as client:
+        client.call("SET", "k", "first")
+        abandoned = next(line.split()[0] for line in server.call("CLIENT", "LIST").splitlines()
+                         if b"cmd=set" in line)
+        server.pause()
+        # The frozen server's socket has no room for all of this, so the proxy's kernel keeps the
+        # rest, as it does when packets are lost.
+        reply = client.pipeline([("SET", "k", "x" * 1_000_000)])[0]
+        assert str(reply).startswith("UNCERTAIN no reply from")
+        server.resume()
+        wait_until(lambda: abandoned not in server.call("CLIENT", "LIST").split(),
+                   "the server has closed that connection")
+        assert client.call("STRLEN", "k") == len("first")
+
+
 def test_all_clients_follow_an_ejection_and_a_return(nodes: Nodes):
     stays, leaves = servers = [nodes.banyan(), nodes.banyan()]
     proxy = start_ours(nodes, file_of(servers, "  hash: md5\n  auto_eject_hosts: true\n"

@@ -60,6 +60,7 @@ void Connection::send_raw(Bytes commands, std::size_t replies, RawRequest& reque
 }
 
 std::vector<Connection::Unanswered> Connection::take_unanswered() {
+  if (awaited_ > 0 && stream_ != nullptr) stream_->reset_on_close();
   std::vector<Unanswered> found;
   for (const Request& request : requests_)
     if (request.raw != nullptr) found.push_back({request.raw, bytes_sent_ >= request.may_run_from});

@@ -113,6 +113,8 @@ class Connection final : private StreamHandler {
 
   // take_unanswered() returns the unanswered raw requests, in order, of a connection that has ended
   // or will not be used any more. A request that was not sent has not run, and never will.
+  // If replies are outstanding, the connection ends with a reset. After an ordinary close, the
+  // kernel would retransmit the commands for minutes, and they could overwrite newer writes.
   struct Unanswered {
     RawRequest* request;
     bool was_sent;
