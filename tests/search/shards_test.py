@@ -48,6 +48,19 @@ def test_any_node_and_the_proxy_answer_for_the_whole_cluster(nodes: Nodes):
     assert members[1].call("FT._LIST") == []
 
 
+def test_a_node_that_cannot_log_in_to_the_others_names_its_masterauth(nodes: Nodes):
+    first, second = cluster_with_items(nodes, 2, 0, **PATIENT)
+    first.call("CONFIG", "SET", "masterauth", "wrong")
+    with second.client() as admin:
+        admin.call("CONFIG", "SET", "requirepass", "right")
+        admin.call("CLIENT", "KILL", "TYPE", "normal")
+        for words in (*QUERIES[:2], ("FT.INFO", "items")):
+            assert "masterauth of this node are not accepted" in first.error_of(*words), words
+        first.call("CONFIG", "SET", "masterauth", "right")
+        assert found(first) == list(range(COUNT))
+        admin.call("CONFIG", "SET", "requirepass", "")
+
+
 def test_slots_answer_once_while_they_move_to_a_new_node(nodes: Nodes):
     first, second = cluster_with_items(nodes, 2, 0, cluster_allow_replica_migration="no", **PATIENT)
     new = nodes.banyan(cluster_enabled="yes", **PATIENT)

@@ -1,6 +1,14 @@
 #include "node/search/shard_links.h"
 
 namespace banyan::node {
+namespace {
+
+// Before a login, a server refuses a long command without looking at its name.
+bool demands_login(Bytes error) {
+  return error.starts_with("NOAUTH") || error.starts_with("ERR Protocol error: unauthenticated");
+}
+
+}  // namespace
 
 ShardLinks::Link::Link(ShardLinks& of, const Target& to)
     : owner(of),
@@ -25,7 +33,7 @@ ShardLinks::Link::~Link() { owner.node_.env().main_loop().cancel(timer); }
 void ShardLinks::Link::end(Result<resp::Value> outcome) {
   Result<resp::Value> kept = std::move(outcome);  // a reference could lie in the connection
   // The client must not take this error for one about its own password.
-  if (kept && kept->is_error() && kept->text.starts_with("NOAUTH"))
+  if (kept && kept->is_error() && demands_login(kept->text))
     kept->text = "ERR the masteruser and masterauth of this node are not accepted";
   OnReply tell = std::exchange(on_reply, nullptr);
   owner.links_.remove_if([this](const Link& each) { return &each == this; });
