@@ -36,7 +36,8 @@ void Linker::set_links(NodeId node, unsigned level, const std::vector<NodeId>& l
     list[i].store(i < links.size() ? links[i] : kNoNode, std::memory_order_release);
 }
 
-// Returns the live ones of the others, the nearest first.
+// Sorts the nodes in `others` by their estimated distance from `node`, the nearest first. Dead
+// nodes and `node` itself are left out.
 std::vector<Neighbour> Linker::rank(NodeId node, const std::vector<NodeId>& others) {
   for (const NodeId other : others) nodes.prefetch_code(nodes.code(other));
   nodes.coder().unpack(nodes.code(node), centre_);

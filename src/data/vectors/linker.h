@@ -24,8 +24,9 @@ class Linker {
   // Gives the nodes their saved links. Returns those that need better ones.
   using SavedLists = std::function<void(const SavedGraph::Visit&)>;
   std::vector<NodeId> restore(const SavedLists& lists, std::span<const NodeId> claimants);
-  // Continues the sweep at `next`. `work` is the number of lists that it reads, of which a repair
-  // counts as a hundred. Returns kNoNode when the sweep is complete.
+  // Continues the sweep at the node `next`, and stops when it has spent `work`. Reading a list of
+  // links costs 1, and repairing one costs 100. Returns the node at which the next call must
+  // continue, or kNoNode when the sweep is complete.
   NodeId sweep(NodeId next, std::int64_t work);
   void free_buffers();
 

@@ -3,7 +3,8 @@
 namespace banyan::search {
 namespace {
 
-// A walk computes about so many bounds for each unit of its width.
+// A walk visits about this many vectors for each candidate that it keeps, and computes a bound for
+// each. The search uses this to decide whether comparing all matches would be cheaper.
 constexpr std::size_t kBoundsOfWidth = 16;
 
 }  // namespace
@@ -31,7 +32,8 @@ void NearestSearch::collect(bool computes_bounds) {
                 computes_bounds ? &measure_ : nullptr, bytes_max_);
 }
 
-// Several vectors of one document can fill the width, which is therefore raised if that happens.
+// A document can have several vectors. If the candidates belong to too few documents, the walk is
+// repeated with a greater width.
 bool NearestSearch::walk(const std::function<bool(DocId)>& admit, std::size_t budget) {
   for (std::size_t width = width_; width <= 16 * width_; width *= 4) {
     std::optional<std::vector<Measure::Near>> found = measure_.walk(width, admit, budget);

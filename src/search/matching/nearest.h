@@ -1,5 +1,7 @@
 // NearestSearch: finds the documents of a KNN clause.
 //
+// Vocabulary    The *width* of a walk is the number of candidates that it keeps. A *bound* is a
+//               lower bound of a distance, computed from the quantised copy of a vector.
 // How it works  It tries three ways, of which the last always succeeds.
 //               1. If most documents may match, it walks the graph, and applies the filter to what
 //                  it finds. It widens the walk until enough of them pass.
