@@ -148,9 +148,13 @@ def test_small_snapshots_leave_the_backlog_its_room_until_they_grow(nodes: Nodes
         write_compressible(node, 45)
         nodes.banyan(save="").follow(node)
         assert saves(node)
-        for _ in range(30):
+
+        def grows_large() -> bool:
             write(node, 1)
-        wait_until(lambda: figure(node, "repl_backlog_disk_bytes") > 25 * MEGABYTE, "it is kept")
+            return figure(node, "repl_backlog_disk_bytes") > 25 * MEGABYTE
+
+        # The backlog gets its room only at the tick after the snapshot, so the writes go on.
+        wait_until(grows_large, "it is kept", 30)
         write(node, 45)
         wait_until(lambda: saves(node), "the backlog gives way", 30)
 
