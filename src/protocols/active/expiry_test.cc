@@ -72,6 +72,11 @@ constexpr ExpiryStory kExpiryStories[] = {
     {"RPUSH k x", "a PEXPIRE k 900 | +200 | b RPUSH k y | a<b | b DEL k", ""},
     {"XADD k 1-1 f x", "a PEXPIRE k 900 | +200 | b XADD k 2-1 f z | a<b | b DEL k", ""},
     {"HSET k f 1", "a PEXPIRE k 900; DEL k | +200 | b HSET k g 1", "g=1"},
+    // The ZADD makes the SADD of c void, so it must not end the revival, not even in c.
+    {"DEL k",
+     "a SADD k x; PEXPIRE k 60 | b ZADD k 1 z; ZREM k z; SADD k x | c<a | c PEXPIRE k 900 | "
+     "c SADD k x | b<a | +200 | b SADD k y | a<b | a<c | b<a | c<b",
+     "x y"},
     // Nobody has renewed the data, or the renewal has ended as well.
     {"SADD k old", "+200 | a SADD k x; PEXPIRE k 900 | b!", "x"},
     {"SADD k old", "a PEXPIRE k 150 | b SADD k older | +200 | b SADD k x", "x"},

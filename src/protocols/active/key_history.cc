@@ -24,6 +24,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     return;
   if (edit.is_addition) {
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
+    client_puts_.erase(client_puts_.begin(), client_puts_.lower_bound({edit.type, {}}));
     if (list_ != nullptr && edit.type > Type::list)
       typed_[{edit.type, {by.dot.writer, by.dot.position}}] = by.dot;
     if (by.site == site_) own_additions_.add(by.dot);
@@ -55,7 +56,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   } else if (applies) {
     for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
   } else if (edit.action == Edit::Action::remove && edit.is_by_client()) {
-    for (const Edit::Cell& cell : edit.cells) client_resets_[{edit.type, cell.name}].add(by.dot);
+    for (const Edit::Cell& cell : edit.cells) client_removes_[{edit.type, cell.name}].add(by.dot);
   }
 }
 
@@ -65,7 +66,7 @@ std::size_t KeyHistory::memory_bytes() const {
          additions_.size() * 320 + lapses_ * 160 + stream_cells_ * 400 +
          (stream_ != nullptr ? 2048 : 0) + paths_.memory_bytes() +
          (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
-          replacements_.size() + client_resets_.size()) *
+          replacements_.size() + client_puts_.size() + client_removes_.size()) *
              100;
 }
 

@@ -229,8 +229,10 @@ class KeyHistory {
   std::array<Seen, kTypes> added_;
   Seen removals_, client_removals_, own_additions_, beginnings_;
   // The puts and removals of each cell by clients. They must outlast a time in which the key has
-  // another type, because a revival can bring the former type back.
-  std::map<std::pair<Type, Bytes>, Seen> client_resets_;
+  // another type, because a revival can bring the former type back. An addition of a higher type
+  // discards the puts: those that it had not seen are void, and every revival that is not void
+  // itself has seen the others.
+  std::map<std::pair<Type, Bytes>, Seen> client_puts_, client_removes_;
   std::size_t lapses_ = 0;  // the number of revivals, and of the changes that are in `lapsed`
 
   // The state of the current write.

@@ -159,7 +159,11 @@ void KeyHistory::revive_cells(const Write& write, const Edit& edit, const Author
   for (const Edit::Cell& given : edit.cells) {
     if (edit.action != Edit::Action::put && edit.change != Change::field_deadline) return;
     Cell& cell = cells_[given.name];
-    if (!by.has_seen(client_resets_[{edit.type, given.name}])) continue;
+    const auto lacks = [&](const auto& writes) {
+      const auto found = writes.find({edit.type, given.name});
+      return found != writes.end() && !by.has_seen(found->second);
+    };
+    if (lacks(client_puts_) || lacks(client_removes_)) continue;
     if (edit.action != Edit::Action::put) {
       if (!cell.revivals.empty() && cell.revivals.back().by.dot == by.dot)
         cell.revivals.back().deadline = write.raw;
@@ -201,7 +205,8 @@ void KeyHistory::end_revivals(const Edit& removal, const Author& by) {
 
 void KeyHistory::end_revivals(Bytes name, const Edit& removal, const Author& by) {
   Cell& cell = cells_[name];
-  if (removal.is_by_client()) client_resets_[{removal.type, name}].add(by.dot);
+  auto& client_writes = removal.action == Edit::Action::put ? client_puts_ : client_removes_;
+  if (removal.is_by_client()) client_writes[{removal.type, name}].add(by.dot);
   note_expiry(removal, by, cell.dropped);
   std::erase_if(cell.revivals, [&](const Revived& each) {
     return removal.is_by_client() || by.has_seen(each.by.dot);
