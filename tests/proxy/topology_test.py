@@ -52,6 +52,19 @@ def test_the_node_of_the_url_may_leave_its_cluster(nodes: Nodes):
     check_is_served(proxy)
 
 
+def test_the_node_of_the_url_may_fail_before_the_first_client_arrives(nodes: Nodes):
+    (primary,), (seed,) = make_cluster(nodes, 1, 1, user=USER, threads=1)
+    for key in KEYS:
+        primary.call("SET", key, key)
+    seed.call("CONFIG", "RESETSTAT")
+    proxy = start_proxy(nodes, f"redis+cluster://{seed.address}", "--workers", "3")
+    wait_until(lambda: re.search(rb"cluster\|slots:calls=[3-9]", seed.call("INFO", "commandstats")),
+               "each worker has asked for the slots")
+    seed.call("PING")  # by now it has sent its replies
+    seed.kill()
+    check_is_served(proxy)
+
+
 def test_the_server_of_the_url_may_be_replaced_in_its_sharded_group(nodes: Nodes):
     first, second, heir = (nodes.banyan(user=USER, repl_diskless_sync_delay=0) for _ in range(3))
     heir.follow(first)

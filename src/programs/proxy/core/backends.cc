@@ -10,6 +10,12 @@ constexpr const char* kPing = "*1\r\n$4\r\nPING\r\n";
 // The replies to the Router's own requests must fit, however low the limit for clients is.
 constexpr std::size_t kLargeReply = 4UL * 1024 * 1024;
 
+// Returns whether the deployment can have servers that its URLs do not name.
+bool has_unnamed_servers(const client::Deployment& servers) {
+  const auto is_watched = [](const auto& origin) { return !origin.sentinel_group.empty(); };
+  return servers.has_slots() || std::ranges::any_of(servers.origins, is_watched);
+}
+
 }  // namespace
 
 Backends::Backends(Loop& loop, std::shared_ptr<const Pool> pool, std::uint64_t seed,
@@ -79,8 +85,7 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
 // One Router speaks for all that have the same servers. A pinned backend of a ring has only one.
 void Backends::share_topology() {
   const client::Deployment& servers = pool_->servers;
-  const auto is_watched = [](const auto& origin) { return !origin.sentinel_group.empty(); };
-  if (!servers.has_slots() && std::ranges::none_of(servers.origins, is_watched)) return;
+  if (!has_unnamed_servers(servers)) return;
   std::set<std::size_t> heard;
   for (const auto& [access, backend] : backends_) {
     if (backend == nullptr || heard.contains(backend->first_origin)) continue;
@@ -142,6 +147,13 @@ Channels& Backends::channels(const Access& access) {
   plain.password = access.password;
   plain.pin = access.pin;
   return find(plain).channels;
+}
+
+void Backends::start() {
+  if (pool_->connects_early)
+    connect();
+  else if (has_unnamed_servers(pool_->servers))
+    find(first_access()).router.flush();
 }
 
 void Backends::connect() {

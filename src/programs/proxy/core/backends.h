@@ -76,6 +76,8 @@ class Backends {
            const Operation& operation, ServerLog& log, Topologies& topologies);
 
   const Pool& pool() const { return *pool_; }
+  // Begins to discover the servers, because those in the URL may be gone before a client arrives.
+  void start();
   // Connects to the servers without waiting for the first request.
   void connect();
   // Returns the error that clients get instead of a reply that exceeds --max-reply.

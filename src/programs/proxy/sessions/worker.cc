@@ -26,8 +26,7 @@ Worker::~Worker() { sessions_.clear(); }
 
 void Worker::start() {
   loop().set_turn_hook([this] { return end_turn(); });
-  for (const auto& pool : pools_)
-    if (pool->pool().connects_early) pool->connect();
+  for (const auto& pool : pools_) pool->start();
   tidy_up();
 }
 
