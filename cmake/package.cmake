@@ -10,6 +10,8 @@ install(PROGRAMS ${packaging}/new-instance ${packaging}/install-deployment DESTI
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION /usr/share/doc/banyan ${system})
 install(FILES ${packaging}/logrotate DESTINATION /etc/logrotate.d RENAME banyan ${system})
 install(FILES ${packaging}/vip/banyan-vip@.service DESTINATION /lib/systemd/system ${system})
+# Keep these files as they were released, even their comments. If both the administrator and the package have changed one,
+# dpkg asks which to keep, and an unattended upgrade stops.
 set(conffiles "/etc/logrotate.d/banyan\n")
 
 # Each release of Debian has another, incompatible version of these, so the package has its own copies.

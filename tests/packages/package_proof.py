@@ -25,7 +25,7 @@ def test_it_is_installed_upgraded_under_load_removed_and_purged(nodes: Nodes):
         machine.answers(6380)
         assert machine.call(6380, "CONFIG", "GET", "dir")[1] == b"/var/lib/banyan/6380"
         assert machine.call(6380, "CONFIG", "REWRITE") == "OK"
-        machine.shell("echo '# mine' >>/etc/banyan/banyan.conf")
+        machine.shell("echo '# mine' | tee -a /etc/banyan/*.conf /etc/logrotate.d/banyan")
         process = machine.shell("systemctl show -P MainPID banyan banyan@6380")
         with machine.space.inside(), Writer(At(6379)) as writer:
             wait_until(lambda: len(writer.acknowledged) > 1000, "writes", 20)
