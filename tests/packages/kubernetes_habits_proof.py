@@ -85,7 +85,9 @@ def test_a_single_server_grows_takes_requests_hibernates_and_shrinks(nodes: Node
         before = uids(claims(kubernetes))
         shop.change(hibernate=True)
         shop.wait(lambda: shop.condition("Ready").get("reason") == "Hibernated", "it hibernates")
-        assert not shop.pods() and uids(claims(kubernetes)) == before
+        assert {pod["status"]["phase"] for pod in shop.pods().values()} <= {"Succeeded", "Failed"}
+        shop.wait(lambda: not shop.pods(), "Kubernetes has removed the pods that have ended", 30)
+        assert uids(claims(kubernetes)) == before
         shop.change(hibernate=None, copies=1).wait_ready()
         assert writer.lost() == []
         assert [each["metadata"]["name"] for each in claims(kubernetes)] == \
