@@ -176,6 +176,7 @@ bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) 
     touched_.clear();
     stream_.reset();
     is_removed_ = is_removed_ || !is_shown_;
+    has_new_deadline_ = has_new_deadline_ || !is_shown_;
   }
   type_ = edit.type;
   type_site_ = by.site;

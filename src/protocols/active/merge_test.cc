@@ -183,6 +183,19 @@ TEST(Merge, a_repair_does_not_bring_back_what_was_deleted) {
   for (TestSite& site : sites) EXPECT_EQ(shown(site), "");
 }
 
+TEST(Merge, a_type_that_wins_gets_the_deadline_that_the_losing_one_lacked) {
+  TestSites sites(2);
+  call_all(sites, 0, "SET k old");
+  ASSERT_TRUE(sites.settle());
+  call_all(sites, 0, "PEXPIRE k 1000000");
+  call_all(sites, 1, "APPEND k er; DEL k");
+  ASSERT_TRUE(sites[0].take(sites[1]));
+  call_all(sites, 1, "APPEND k new");
+  call_all(sites, 0, "SADD k void");
+  ASSERT_TRUE(sites.settle());
+  EXPECT_EQ(shown(sites[0]), shown(sites[1]));
+}
+
 TEST(Merge, a_group_gets_entries_that_arrive_behind_its_position_once) {
   const TestWords read = commands_in("XREADGROUP GROUP g c STREAMS k >")[0];
   for (const std::size_t reader : {0U, 1U}) {
