@@ -73,6 +73,16 @@ def test_a_script_without_end_can_be_ended_beside_other_workers(nodes: Nodes):
     check_ends(nodes, 4)
 
 
+def test_a_backup_may_report_during_a_long_script(nodes: Nodes):
+    for threads in (1, 4):
+        node = nodes.banyan(threads=threads, busy_reply_threshold=50)
+        client = begin(node, "local k = 'h' .. 'eld' redis.call('GET', k) " + FOR_EVER)
+        for _ in range(threads):
+            assert node.call("REPLCONF", "BACKUP", 60, 3600, 1) == "OK"
+        assert node.call("SCRIPT", "KILL") == "OK"
+        assert "Script killed by user" in error_of(client, "PING")
+
+
 def test_the_command_after_the_end_of_a_long_script_runs(nodes: Nodes):
     """The workers that answered BUSY may not have noticed the end when the command arrives."""
     node = nodes.banyan(threads=4, busy_reply_threshold=1)

@@ -3,15 +3,17 @@
 // Threads   The worker that runs the call.
 #pragma once
 
+#include "dispatch/handlers.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
 
 namespace banyan::node {
 
-// The worker that runs the call.
+// The worker that runs the call. During a long script it does so with a second dispatcher.
 inline Worker& worker_of(const commands::Call& call) {
+  const dispatch::Host& host = dispatch::dispatcher_of(call).host();
   for (const auto& worker : node_of(call).workers())
-    if (&worker->dispatcher().context() == &call.db.context()) return *worker;
+    if (&worker->dispatcher().host() == &host) return *worker;
   CHECK(false && "a call that no worker runs");
   return node_of(call).main_worker();
 }
