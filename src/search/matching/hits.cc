@@ -5,12 +5,6 @@ namespace {
 
 constexpr std::int64_t kWorkOfWindow = 40, kWorkOfLoading = 60;
 
-bool needs_scores(const Request& request) {
-  if (!request.is_aggregation)
-    return request.count != 0 && (request.with_scores || (!request.sort_by && !request.nearest));
-  return std::ranges::count(request.loads, Load::Kind::score, &Load::kind) > 0;
-}
-
 }  // namespace
 
 Loader::Loader(const Indexes& indexes, const Index& index, std::vector<Load> loads,
@@ -46,7 +40,7 @@ Hits::Hits(const Indexes& indexes, const Index& index, Query query, const Reques
       request_(request),
       loader_(std::move(loader)),
       measure_(measure),
-      wants_scores_(needs_scores(request)),
+      wants_scores_(request.needs_scores()),
       plan_(indexes, index, std::move(query), request.options),
       bytes_max_(bytes_max) {}
 

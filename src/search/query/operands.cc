@@ -48,9 +48,6 @@ bool Operands::is_stop_word(Bytes word) const {
 Result<const Field*> Operands::find_field(const Token& name, std::optional<FieldType> type) const {
   const Field* const field = definition_.find(unescaped(name.text));
   const bool fits = field != nullptr && field->type == type.value_or(field->type);
-  if (fits && field->is_unindexed)
-    return fail(
-        fmt::format("the field '{}' cannot be searched, because it has NOINDEX", field->name));
   if (fits || options_.dialect == 1) return fits ? field : nullptr;
   return fail_as_redis(fmt::format(
       "{} at offset {} near {}",

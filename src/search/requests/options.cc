@@ -14,6 +14,17 @@ Result<> parse_parameters(QueryOptions& options, Arguments& arguments) {
   return {};
 }
 
+Result<> parse_scorer(Request& request, Arguments& arguments) {
+  request.lacking_scorer = arguments
+                               .take_any({"TFIDF", "TFIDF.DOCNORM", "BM25", "BM25STD.NORM",
+                                          "BM25STD.TANH", "DISMAX", "DOCSCORE", "HAMMING"})
+                               .value_or("");
+  if (!request.lacking_scorer.empty()) return {};
+  TRY(const Bytes name, arguments.text());
+  if (!equals_ignoring_case(name, "BM25STD")) return unsupported(fmt::format("SCORER {}", name));
+  return {};
+}
+
 }  // namespace
 
 Result<> parse_shared_option(Request& request, Arguments& arguments) {
@@ -40,8 +51,7 @@ Result<> parse_shared_option(Request& request, Arguments& arguments) {
     TRY(const std::int64_t milliseconds, arguments.integer(0, INT32_MAX));
     request.timeout.emplace(milliseconds);
   } else if (arguments.take("SCORER")) {
-    TRY(const Bytes name, arguments.text());
-    if (!equals_ignoring_case(name, "BM25STD")) return unsupported(fmt::format("SCORER {}", name));
+    return parse_scorer(request, arguments);
   } else if (const auto lacking =
                  arguments.take_any({"HIGHLIGHT", "SUMMARIZE", "EXPANDER", "PAYLOAD", "FORMAT",
                                      "WITHPAYLOADS", "EXPLAINSCORE", "WITHSCHEMA"})) {

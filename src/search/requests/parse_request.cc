@@ -27,6 +27,10 @@ Result<Request> parse_request(std::span<const Bytes> words, const Definition* de
     TRY_DO(parse_vector_clauses(request, first.options, definition));
   }
   TRY_DO(parse_options(request, arguments, definition));
+  // redis-py names a scorer in every aggregation, whether or not that uses scores.
+  if (!request.lacking_scorer.empty() && request.needs_scores())
+    return fail("SCORER " + request.lacking_scorer +
+                " is not supported, and this query uses scores; use SCORER BM25STD");
   return request;
 }
 

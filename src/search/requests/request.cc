@@ -1,5 +1,7 @@
 #include "search/requests/request.h"
 
+#include <algorithm>
+
 namespace banyan::search {
 namespace {
 
@@ -11,6 +13,11 @@ std::size_t count_row_stages(const std::vector<Stage>& stages) {
 }
 
 }  // namespace
+
+bool Request::needs_scores() const {
+  if (!is_aggregation) return count != 0 && (with_scores || (!sort_by && !nearest));
+  return std::ranges::count(loads, Load::Kind::score, &Load::kind) > 0;
+}
 
 bool Request::is_sorted_by_nearness() const {
   return nearest && (!sort_by || (sort_by->kind == Load::Kind::distance && sort_by->distance == 0 &&

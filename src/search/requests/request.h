@@ -68,6 +68,7 @@ struct Request {
   QueryOptions options = {};
   std::optional<std::set<std::string, std::less<>>> keys = {};  // INKEYS
   std::optional<std::chrono::milliseconds> timeout = {};
+  std::string lacking_scorer = {};      // one of Redis's other scorers, if SCORER names it
   std::optional<Nearest> nearest = {};  // the queries are then its filter
   std::vector<Distance> distances = {};
 
@@ -85,6 +86,8 @@ struct Request {
   std::size_t cursor_count = 0;  // 0 means that there is no cursor
   std::chrono::milliseconds cursor_idle_max{300'000};
 
+  // Whether the reply shows scores, or depends on them for its order.
+  bool needs_scores() const;
   // Whether FT.SEARCH returns the nearest documents in the order of their distances.
   bool is_sorted_by_nearness() const;
   // The stages that each shard runs, and those that the coordinator then runs on all their rows.
