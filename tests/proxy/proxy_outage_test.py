@@ -5,6 +5,7 @@ from hashlib import sha1
 from lib.cluster import make_cluster, my_id, slot_of
 from lib.nodes import Node, Nodes
 from lib.proxy import Proxy, start_proxy, url_of
+from lib.resp import encode
 from lib.twemproxy import start_ours
 from lib.wait import wait_until
 from proxy.nutcracker_test import file_of
@@ -305,7 +306,31 @@ def test_no_failure_has_the_code_of_a_wrong_request(nodes: Nodes):
     for words in (("GET", "key"), ("INCR", "key"), ("SCAN", 0), ("DBSIZE",), ("SELECT", 1),
                   ("EVAL", "return 1", 1, "key"), ("WATCH", "key"), ("CLIENT", "LIST"),
                   ("SUBSCRIBE", "news")):
-        reply = client.pipeline([words])[0]
+        asked = proxy.client(timeout_s=30) if words[0] == "SELECT" else client
+        reply = asked.pipeline([words])[0]
         assert str(reply).startswith("TRYAGAIN ") or words[0] == "SUBSCRIBE" and \
             reply[0] == b"subscribe", (words, reply)
     assert proxy.error_of("SCRIPT", "DEBUG", "YES").startswith("ERR ")
+
+
+def test_a_connection_ends_if_an_outage_keeps_it_from_setting_its_state(nodes: Nodes):
+    server = nodes.banyan(user=["app", "on", ">secret", "~*", "+@all"])
+    proxy = start_proxy(nodes, url_of(server), "--timeout", "500")
+    client = proxy.client()
+    refused = client.pipeline([("SELECT", 99), ("CLIENT", "DURABILITY", "odd"), ("PING",)])
+    assert [str(reply)[:4] for reply in refused] == ["ERR ", "ERR ", "PONG"]
+    cases = [(proxy.client(timeout_s=30), ("SELECT", 3)),
+             (proxy.client(timeout_s=30), ("AUTH", "app", "secret")),
+             (proxy.client(timeout_s=30), ("CLIENT", "DURABILITY", "quorum")),
+             (proxy.client(timeout_s=30, protocol=3), ("CLIENT", "TRACKING", "ON"))]
+    server.kill()
+    for client, words in cases:
+        client.send_raw(encode(*words) + encode("PING"))
+    for client, words in cases:
+        assert client.read_line().startswith(b"-TRYAGAIN "), words
+        assert not client.buffer and client.socket.recv(1) == b"", words
+    server.start()
+    client = proxy.client()
+    wait_until(lambda: proxy.call("SELECT", 3), "the server is back")
+    assert client.pipeline([("SELECT", 3), ("SET", "k", 1)]) == ["OK", "OK"]
+    assert list(server.info("keyspace")) == ["db3"]

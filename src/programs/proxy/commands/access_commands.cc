@@ -19,26 +19,28 @@ constexpr Duration kLoginTimeout = 10s;
 constexpr Bytes kWrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 
 // Returns the server's own error if the failure has one, as "10.0.0.7:6379: AUTH: WRONGPASS ..."
-// does. Whatever a server has received, the client keeps its former access.
-std::string encode_failed_login(const Pool& pool, const Error& error) {
+// does, and otherwise an empty text.
+std::string error_of_server(const Error& error) {
   const std::string text = error.describe();
   for (const Bytes verb : {"HELLO: ", "AUTH: ", "SELECT: ", "CLIENT: "})
     if (const std::size_t at = text.find(verb); at != Bytes::npos)
-      return encode_error(text.substr(at + verb.size()));
-  return encode_failure(pool, {error, false});
+      return text.substr(at + verb.size());
+  return {};
 }
 
 // Tries a new access at a server, because only a server knows whether it is allowed. The client
 // moves to that access if the server accepts it.
 class LoginRequest final : public client::Answer {
  public:
-  LoginRequest(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text)
+  LoginRequest(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text,
+               bool is_login)
       : client_(client),
         pool_(client.login().pool()),
         pending_(pending),
         backend_(backend),
         access_(std::move(access)),
-        text_(text) {}
+        text_(text),
+        is_login_(is_login) {}
 
   // A failed AUTH keeps the current user.
   void start() {
@@ -60,7 +62,13 @@ class LoginRequest final : public client::Answer {
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<LoginRequest> self(this);
-    refuse(encode_failed_login(pool_.pool(), failure.error));
+    const std::string said = error_of_server(failure.error);
+    // A wrong password that this command has not given is an obstacle, and no answer to it.
+    const bool is_final = !said.empty() && failure.error.code() == Errc::custom &&
+                          (is_login_ || !said.starts_with("WRONGPASS"));
+    if (!is_final && pending_.is_awaited()) client_.connection().end_later();
+    refuse(said.empty() ? encode_failure(pool_.pool(), {failure.error, false})
+                        : encode_error(said));
   }
 
  private:
@@ -75,6 +83,7 @@ class LoginRequest final : public client::Answer {
   Backend& backend_;
   const Access access_;
   const std::string text_;
+  const bool is_login_;
 };
 
 // If the proxy checks the password itself, the new user takes effect at once, and so must that
@@ -112,7 +121,7 @@ void change_access(Client& client, const Access& access, Bytes encoded, bool is_
     return replies.add(encoded);
   }
   auto login_request =
-      std::make_unique<LoginRequest>(client, replies.begin(), backend, access, encoded);
+      std::make_unique<LoginRequest>(client, replies.begin(), backend, access, encoded, is_login);
   replies.hold_up_later_requests();
   login_request.release()->start();
 }

@@ -4,6 +4,9 @@
 // Invariants   These commands start only when the client has no pending replies.
 // Threads      Only the worker's thread calls these functions.
 // Failure      If a server refuses the new access, the client gets the error and keeps its access.
+//              If the command fails for a passing reason, such as an outage, the connection ends
+//              after the error. Libraries only log such an error, and would go on in the wrong
+//              database, whereas they set up a new connection from the start.
 #pragma once
 
 #include "programs/proxy/commands/call.h"
