@@ -4,6 +4,8 @@
 // Threads   Any; the table is immutable.
 #pragma once
 
+#include <span>
+
 #include "base/bytes.h"
 
 namespace banyan::users {
@@ -31,6 +33,22 @@ inline constexpr Equivalent kEquivalents[] = {
     {"sdiffcard", "sdiff"},
     {"sunioncard", "sunion"},
     {"delex", "del"},
+    {"json.del", "del"},
+    {"json.del", "unlink"},
+    {"json.forget", "del"},
+    {"json.forget", "unlink"},
+    {"ft.dropindex", "del"},
+    {"ft.dropindex", "unlink"},
+    {"ft.dropindex", "flushdb"},
+    {"ft.dropindex", "flushall"},
+    {"ft.drop", "del"},
+    {"ft.drop", "unlink"},
+    {"ft.drop", "flushdb"},
+    {"ft.drop", "flushall"},
+    {"ft._purge", "del"},
+    {"ft._purge", "unlink"},
+    {"ft._purge", "flushdb"},
+    {"ft._purge", "flushall"},
     {"digest", "get"},
     {"increx", "incrby"},
     {"msetex", "mset"},
@@ -38,5 +56,17 @@ inline constexpr Equivalent kEquivalents[] = {
     {"xdelex", "xdel"},
     {"xnack", "xclaim"},
 };
+
+// Some of the newer commands delete keys only with certain arguments, and are no equivalent
+// without them. This looks at the first three words.
+inline bool spares_keys(Bytes command, std::span<const Bytes> words) {
+  const Bytes option = words.size() > 2 ? words[2] : Bytes();
+  if (command == "ft.dropindex") return !equals_ignoring_case(option, "DD");
+  if (command == "ft.drop")
+    return equals_ignoring_case(option, "KEEPDOCS") ||
+           equals_ignoring_case(option, "_FORCEKEEPDOCS");
+  const bool names_part_of_document = option.find_first_not_of("$. ") != Bytes::npos;
+  return (command == "json.del" || command == "json.forget") && names_part_of_document;
+}
 
 }  // namespace banyan::users

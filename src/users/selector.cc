@@ -225,7 +225,8 @@ Denial Selector::check(const commands::Found& command, std::span<const Bytes> wo
                        std::span<const commands::KeyPosition> keys, unsigned database) const {
   const CommandSpec& spec = *command.spec;
   if (!has(spec.flags, Flag::no_auth) && !allowed_[command.id] &&
-      !allows_first_argument(command.id, words))
+      !allows_first_argument(command.id, words) &&
+      !(commands_[command.id] && spares_keys(spec.name, words)))
     return {.what = Denied::command};
   if (databases_)
     if (const Denial denial = check_databases(spec, words, database)) return denial;

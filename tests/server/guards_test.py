@@ -155,6 +155,34 @@ def test_a_user_does_not_reach_a_forbidden_command_through_a_newer_one(nodes: No
     assert client.call("DELEX", "a") == 1
 
 
+def test_a_user_who_may_not_delete_keys_cannot_do_so_through_an_index_or_a_document(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("HSET", "hash", "a", 1)
+    node.call("JSON.SET", "document", "$", '{"a":1,"b":2}')
+    node.call("ACL", "SETUSER", "app", "on", "nopass", "~*")
+    client = node.client()
+    client.call("AUTH", "app", "any")
+    create = ("FT.CREATE", "all", "SCHEMA", "a", "TAG")
+    for rule in ("-flushall", "-flushdb", "-unlink", "-del"):
+        node.call("ACL", "SETUSER", "app", "+@all", rule)
+        barred: list[tuple] = [("FT.DROPINDEX", "all", "dd"), ("FT.DROP", "all"),
+                               ("FT.DROP", "all", ""), ("FT._PURGE", "0", "all")]
+        if "flush" not in rule:
+            barred += [("JSON.DEL", "document"), ("JSON.FORGET", "document", "$"),
+                       ("JSON.DEL", "document", ".")]
+        client.call(*create)
+        for words, reply in zip(barred, client.pipeline(barred)):
+            assert str(reply).startswith("NOPERM"), (rule, words, reply)
+        assert client.pipeline([("FT.DROPINDEX", "all"), create,
+                                ("FT.DROP", "all", "KEEPDOCS")]) == ["OK"] * 3
+    assert client.call("JSON.DEL", "document", "$.a") == 1
+    assert node.call("DBSIZE") == 2
+    node.call("ACL", "SETUSER", "app", "+ft.dropindex")
+    assert client.pipeline([create, ("FT.DROPINDEX", "all", "DD"), ("EXISTS", "hash")])[2] == 0
+    node.call("ACL", "SETUSER", "app", "-ft.dropindex")
+    assert str(client.pipeline([create, ("FT.DROPINDEX", "all")])[1]).startswith("NOPERM")
+
+
 def test_the_log_names_a_stored_user_who_cannot_run_such_a_command(nodes: Nodes):
     node = nodes.banyan(user=["app", "on", "nopass", "~*", "+@all", "-del", "-slowlog"])
     line = next(line for line in node.log().splitlines() if "'app' cannot run" in line)

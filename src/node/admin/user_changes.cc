@@ -93,7 +93,9 @@ static void note_barred_equivalents(Node& node, Bytes name, const Rights& rights
   };
   std::string missing;
   for (const auto& [newer, older] : users::kEquivalents)
-    if (has_rule('-', older) && !has_rule('+', newer)) missing += fmt::format(" +{}", newer);
+    if (const std::string rule = fmt::format(" +{}", newer);
+        has_rule('-', older) && !has_rule('+', newer) && !missing.ends_with(rule))
+      missing += rule;
   if (missing.empty() || !rules.contains("+@")) return;
   node.logger().notice(
       "The user '{}' cannot run the newer equivalents of the commands that its rules forbid. These "

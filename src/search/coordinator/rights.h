@@ -14,8 +14,8 @@ namespace banyan::search {
 
 inline Permit permit_for(std::shared_ptr<const users::User> user, commands::Found command,
                          std::span<const Bytes> words, unsigned database) {
-  // Rules look at most at the first argument.
-  Words head(words.begin(), words.begin() + std::min<std::ptrdiff_t>(2, std::ssize(words)));
+  // Rules look at most at the first two arguments.
+  Words head(words.begin(), words.begin() + std::min<std::ptrdiff_t>(3, std::ssize(words)));
   return [user = std::move(user), command, head = std::move(head), database](
              const Definition& definition, bool deletes) -> Result<> {
     const auto use =
