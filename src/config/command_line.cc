@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/version.h"
+#include "config/file_merge.h"
 #include "config/include_paths.h"
 #include "config/password_files.h"
 #include "config/server_options.h"
@@ -154,6 +155,7 @@ Result<Loaded> load(Files& files, const CommandLine& command_line, ReadStdin rea
     TRY(const std::string directory, files.working_directory());
     loaded.config_file = absolute_path(directory, command_line.config_file);
     TRY_DO(reader.read_file(loaded.config_file));
+    loaded.in_file = items_of_file(reader, loaded.settings);
   }
   if (command_line.read_stdin) {
     TRY(const std::string text, read_stdin());

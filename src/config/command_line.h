@@ -16,6 +16,7 @@
 
 #include "base/env.h"
 #include "config/config_file.h"
+#include "config/edits.h"
 
 namespace banyan::config {
 
@@ -41,6 +42,7 @@ struct Loaded {
   bool sentinel = false;
   std::vector<std::string> warnings;
   Places places;
+  Items in_file;  // what the configuration file said, without the other sources
 };
 
 using ReadStdin = std::move_only_function<Result<std::string>()>;

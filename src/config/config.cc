@@ -5,9 +5,8 @@
 
 #include "base/check.h"
 #include "base/glob.h"
-#include "base/text_file.h"
+#include "config/file_merge.h"
 #include "config/password_files.h"
-#include "config/rewrite.h"
 #include "config/typed_line.h"
 
 namespace banyan::config {
@@ -70,6 +69,12 @@ bool is_sensitive(Bytes name) {
   const Setting* setting = find_setting(name);
   return setting != nullptr && setting->has(Flag::sensitive);
 }
+
+Config::Config(Loaded loaded)
+    : loaded_(std::move(loaded)),
+      edits_(std::make_shared<EditLedger>(std::move(loaded_.in_file),
+                                          items_of_running(loaded_.settings, {}))),
+      acl_file_edits_(std::make_shared<EditLedger>()) {}
 
 void Config::on_change(const std::vector<std::string_view>& names, Hook hook) {
   Watch watch{.settings = {}, .hook = std::move(hook)};
@@ -146,6 +151,7 @@ Result<Config::Changes> Config::set(std::span<const NameAndValue> pairs, SetCont
   loaded_.settings = std::move(changed);
   TRY_DO(apply(changes, old));
   loaded_.warnings = std::move(gaps);
+  for (const auto& [name, value] : pairs) ++sets_[find_setting(name)->name];
   Changes names;
   for (const Change& change : changes) names.push_back(change.setting->name);
   return names;
@@ -206,22 +212,18 @@ std::string Config::place_of(std::string_view name) const {
   return found == loaded_.places.end() ? "the default" : found->second;
 }
 
-std::move_only_function<Result<>(Files&) const> Config::rewriting(bool write_defaults) const {
-  const RewriteOptions options{.sentinel_mode = loaded_.sentinel,
-                               .write_defaults = write_defaults,
-                               .directory = loaded_.directory};
-  return [path = file(), settings = without_passwords_of_files(settings()),
-          options](Files& files) -> Result<> {
-    if (path.empty()) return fail("The server is running without a config file");
-    std::string old_text;
-    if (files.exists(path)) {
-      TRY_IN(old_text, read_text_file(files, path), "Rewriting config file");
-    }
-    TRY_IN(const std::string text, rewrite_text(files, path, old_text, settings, options),
-           "Rewriting config file");
-    if (auto result = write_whole_file(files, path, text); !result)
-      return std::unexpected(std::move(result).error().in("Rewriting config file"));
-    return {};
+Config::Rewriting Config::rewriting(RewriteRequest request) const {
+  FileMerge wanted{.path = file(),
+                   .settings = without_passwords_of_files(settings()),
+                   .sets = sets_,
+                   .options = {.sentinel_mode = loaded_.sentinel,
+                               .write_defaults = request.write_defaults,
+                               .directory = loaded_.directory},
+                   .is_by_person = request.is_by_person};
+  return [wanted = std::move(wanted), edits = edits_](Files& files) -> Result<RewriteNotes> {
+    if (wanted.path.empty()) return fail("The server is running without a config file");
+    TRY_IN(RewriteNotes notes, merge_into_file(files, wanted, *edits), "Rewriting config file");
+    return notes;
   };
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <utility>
@@ -28,9 +29,14 @@ struct SetContext {
   bool client_is_local = true;
 };
 
+struct RewriteRequest {
+  bool is_by_person = false;    // and not by a Sentinel, or by the node itself (file_merge.h)
+  bool write_defaults = false;  // for DEBUG CONFIG-REWRITE-FORCE-ALL
+};
+
 class Config {
  public:
-  explicit Config(Loaded loaded) : loaded_(std::move(loaded)) {}
+  explicit Config(Loaded loaded);
 
   const Settings& settings() const { return loaded_.settings; }
   // For what other commands change: REPLICAOF, ACL SETUSER, Sentinel's own lines. Runs no hook.
@@ -58,12 +64,16 @@ class Config {
   using Changes = std::vector<std::string_view>;
   Result<Changes> set(std::span<const NameAndValue> pairs, SetContext context = {});
 
-  // CONFIG REWRITE. `write_defaults` is for DEBUG CONFIG-REWRITE-FORCE-ALL.
-  Result<> rewrite(Files& files, bool write_defaults = false) const {
-    return rewriting(write_defaults)(files);
+  // CONFIG REWRITE by a person.
+  Result<RewriteNotes> rewrite(Files& files, bool write_defaults = false) const {
+    return rewriting({.is_by_person = true, .write_defaults = write_defaults})(files);
   }
-  // The same with the settings as they are now, to be carried out later, on any thread.
-  std::move_only_function<Result<>(Files&) const> rewriting(bool write_defaults = false) const;
+  // A rewrite with the settings as they are now, to be carried out later, on any thread. Rewrites
+  // must run one at a time, in the order in which they were made.
+  using Rewriting = std::move_only_function<Result<RewriteNotes>(Files&) const>;
+  Rewriting rewriting(RewriteRequest request) const;
+  // For acl_file_merge.h, under the same rule.
+  std::shared_ptr<EditLedger> acl_file_edits() const { return acl_file_edits_; }
 
   // Where the value of a setting came from: "line 3 of /etc/redis.conf".
   std::string place_of(std::string_view name) const;
@@ -92,6 +102,8 @@ class Config {
 
   Loaded loaded_;
   std::vector<Watch> watches_;
+  SetCounts sets_;
+  std::shared_ptr<EditLedger> edits_, acl_file_edits_;
 };
 
 // Whether the value of this CONFIG SET argument must stay out of logs, MONITOR and SLOWLOG.

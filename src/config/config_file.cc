@@ -91,10 +91,16 @@ Result<> ConfigReader::read_text(Bytes text, const std::string& name) {
   if (open_.empty()) state_.active_peer_seen = state_.active_home_seen = false;
   for (std::size_t line = 1; !text.empty(); ++line) {
     const std::size_t end = text.find('\n');
-    TRY_DO(read_line({name, line, trim(text.substr(0, end))}));
+    if (Result<> read = read_line({name, line, trim(text.substr(0, end))}); !read && !skips_errors_)
+      return read;
     text.remove_prefix(end == Bytes::npos ? text.size() : end + 1);
   }
   return {};
+}
+
+void ConfigReader::read_despite_errors(Bytes text, const std::string& name) {
+  skips_errors_ = true;
+  (void)read_opened(text, name);
 }
 
 Result<> ConfigReader::read_line(const Place& place) {
@@ -170,6 +176,9 @@ Result<> ConfigReader::run(std::vector<std::string> words, const Place& place) {
 // `save "900 1"` and `--save "900 1"`: one word with all values inside is as good as several.
 Result<> ConfigReader::run_setting(const Setting& setting, std::vector<std::string>& words,
                                    const Place& place) {
+  std::string& seen = words_[std::string(setting.name)];
+  for (const std::string& word : words) seen += quote_if_needed(word) + ' ';
+  seen += '\n';
   if (setting.has(Flag::several_words) && words.size() == 1 && !words[0].empty()) {
     auto inner = split_words(words[0]);
     if (!inner) return fail("Unbalanced quotes in configuration line");

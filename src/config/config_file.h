@@ -21,6 +21,9 @@ namespace banyan::config {
 // Where a setting got its value: "line 3 of /etc/redis.conf".
 using Places = std::map<std::string_view, std::string>;
 
+// How often CONFIG SET has named each setting.
+using SetCounts = std::map<std::string_view, std::uint64_t>;
+
 class ConfigReader {
  public:
   // `into` holds the defaults, or what was read before. Relative names of included files count from
@@ -36,10 +39,14 @@ class ConfigReader {
   Result<> read_file(const std::string& path);
   // `name` is what errors call the text: a path, "the command line".
   Result<> read_text(Bytes text, const std::string& name);
+  // Passes over the lines that have errors, to learn what a file says that may have been edited.
+  void read_despite_errors(Bytes text, const std::string& name);
   // Call once, after the last text: what must fit together. Adds warnings for the log.
   Result<> finish(std::vector<std::string>& warnings);
   // Of the settings that were read, by first name.
   const Places& places() const { return places_; }
+  // The words of all lines of each setting, valid or not, by first name.
+  const std::map<std::string, std::string>& words_of_settings() const { return words_; }
 
  private:
   struct Place {
@@ -65,12 +72,13 @@ class ConfigReader {
   Files& files_;
   Settings& into_;
   const bool sentinel_mode_;
-  bool skips_modules_ = false;
+  bool skips_modules_ = false, skips_errors_ = false;
   LoadState state_;
   std::string directory_;   // absolute; empty: names are taken as they are
   bool has_moved_ = false;  // by a `dir` line
   std::vector<std::string> warnings_;
   Places places_;
+  std::map<std::string, std::string> words_;
   std::vector<std::string> open_;  // files being read, outermost first
   std::size_t files_read_ = 0;
 };

@@ -85,6 +85,8 @@ class Rewriter {
   std::map<std::string, std::vector<std::size_t>> lines_of_;  // key → lines not yet used again
   std::set<std::string> included_users_, included_roles_;     // names
   std::set<std::vector<std::string>> included_sentinel_;      // words
+  std::optional<Settings> with_includes_;  // what the old text gives, if it has includes
+  Places given_;                           // the settings that it names there
   bool has_signature_ = false;
 };
 
@@ -112,7 +114,7 @@ void Rewriter::read_directive(Bytes whole, Bytes line) {
     text = join_words({}, typed->words).substr(1);
   }
   if (key) lines_of_[*key].push_back(lines_.size());
-  lines_.emplace_back(key ? text : "# ??? " + std::string(line));
+  lines_.emplace_back(key ? text : std::string(whole));
 }
 
 Result<> Rewriter::write_all() {
@@ -127,6 +129,10 @@ Result<> Rewriter::write_all() {
 Result<> Rewriter::write_setting(const Setting& setting) {
   const std::string key(setting.name);
   const std::vector<Line> wanted = to_lines(setting, settings_);
+  if (options_.kept.contains(key)) return {};
+  if (with_includes_ && given_.contains(setting.name) &&
+      same_text(to_lines(setting, *with_includes_), wanted))
+    return {};
   const auto standing = settings_of_lines(key);
   if (standing && same_text(to_lines(setting, *standing), wanted)) return {};
   const std::string value = to_text(setting, settings_);
@@ -156,10 +162,10 @@ std::optional<Settings> Rewriter::settings_of_lines(const std::string& key) {
 // said twice: the next start would find duplicates.
 void Rewriter::read_included() {
   if (!lines_of_.contains("include")) return;
-  Settings read = default_settings(options_.sentinel_mode);
-  if (!ConfigReader(files_, read, options_.sentinel_mode, options_.directory)
-           .read_text(text(), path_))
-    return;
+  Settings& read = with_includes_.emplace(default_settings(options_.sentinel_mode));
+  ConfigReader reader(files_, read, options_.sentinel_mode, options_.directory);
+  reader.read_despite_errors(text(), path_);
+  given_ = reader.places();
   for (const RawLine& user : read.security.users)
     if (user.file != path_) included_users_.insert(user.words.front());
   for (const RawLine& role : read.security.roles)
@@ -248,10 +254,14 @@ Result<> Rewriter::overrule_includes() {
   Settings read = default_settings(options_.sentinel_mode);
   ConfigReader reader(files_, read, options_.sentinel_mode, options_.directory);
   std::vector<std::string> warnings;
-  if (!reader.read_text(text(), path_) || !reader.finish(warnings)) return {};
+  reader.read_despite_errors(text(), path_);
+  // In cluster mode this adjusts the number of databases, which an edit of the mode must not cause.
+  if (read.cluster.enabled == settings_.cluster.enabled && !reader.finish(warnings)) return {};
   for (const std::span<const Setting> group : all_settings()) {
     for (const Setting& setting : group) {
-      if (same_text(to_lines(setting, read), to_lines(setting, settings_))) continue;
+      if (options_.kept.contains(std::string(setting.name)) ||
+          same_text(to_lines(setting, read), to_lines(setting, settings_)))
+        continue;
       if (to_text(setting, settings_).find_first_of("\r\n") != std::string::npos)
         return fail("the value of '" + std::string(setting.name) + "' contains a line break");
       for (const Line& line : overruling_lines(setting, settings_)) append(line.text);

@@ -1,12 +1,13 @@
 // ACL: the commands that change users, and the table of all its subcommands.
 #include <fmt/core.h>
 
-#include "base/text_file.h"
+#include "config/acl_file_merge.h"
 #include "dispatch/handlers.h"
 #include "node/admin/acl_handlers.h"
 #include "node/admin/user_changes.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
+#include "node/stored_settings.h"
 
 namespace banyan::node {
 
@@ -109,6 +110,12 @@ void take_users(Node& node, const DeferredReply& client, const Result<std::strin
     UserChanges changes(node, dispatcher, client.id);
     changes.replace_all(*std::move(read));
     closes = changes.closes_client();
+    node.env().main_loop().offload(
+        [edits = node.config().acl_file_edits(),
+         loaded = config::ledger_of_acl_file(*text, node.shared().users.lines())]() mutable {
+          *edits = std::move(loaded);
+        },
+        [] {});
   });
   if (!taken) node.logger().warning("ACL LOAD failed: {}", taken.error().text());
   answer(
@@ -135,16 +142,18 @@ Result<> save_file(Call& call) {
   Node& node = node_of(call);
   TRY(const std::string path, acl_file_of(node));
   TRY(const DeferredReply client, defer_reply(call));
-  std::string text;
-  for (const std::string& line : node.shared().users.lines()) text += line + '\n';
-  node.env().main_loop().post([&node, client, path, text = std::move(text)] {
-    const auto written = std::make_shared<Result<>>();
+  node.env().main_loop().post([&node, client, path] {
+    const Worker::Inside inside(node.main_worker());  // for the users
+    const auto written = std::make_shared<Result<config::RewriteNotes>>();
     node.env().main_loop().offload(
-        [written, path, text, &files = node.env().files()] {
-          *written = write_whole_file(files, path, text);
+        [written, path, lines = node.shared().users.lines(), edits = node.config().acl_file_edits(),
+         &files = node.env().files()] {
+          *written = config::merge_into_acl_file(files, path, lines, *edits);
         },
         [&node, client, written] {
-          if (!*written)
+          if (*written)
+            log_edits(node, **written);
+          else
             node.logger().warning("ACL SAVE cannot write the ACL file: {}",
                                   written->error().text());
           answer(client, [written](resp::ReplyWriter& reply) {

@@ -12,6 +12,7 @@
 #include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
+#include "node/stored_settings.h"
 
 namespace banyan::node {
 
@@ -51,29 +52,22 @@ Result<> set(Call& call) {
 Result<> rewrite(Call& call) {
   Node& node = node_of(call);
   TRY(const DeferredReply client, defer_reply(call));
-  node.env().main_loop().post([&node, client] {
+  // Sentinels of all makes name their connections so.
+  const bool is_by_person = !call.session.name.starts_with("sentinel-");
+  node.env().main_loop().post([&node, client, is_by_person] {
     const Worker::Inside inside(node.main_worker());  // for the settings
     node.replication().quorum().show_voters();
-    struct Work {
-      std::move_only_function<Result<>(Files&) const> write;
-      Result<> written;
-    };
-    const auto work = std::make_shared<Work>(node.config().rewriting(), Result<>());
-    // The disk may be slow, and meanwhile clients need to be told of the new primary.
-    node.env().main_loop().offload(
-        [work, &files = node.env().files()] { work->written = work->write(files); },
-        [&node, client, work] {
-          if (!work->written) {
-            node.logger().warning("Cannot rewrite the configuration file: {}",
-                                  work->written.error().text());
-          } else {
-            node.logger().notice(
-                "CONFIG REWRITE has written the current settings to the configuration file.");
-          }
-          answer(client, [work](resp::ReplyWriter& reply) {
-            work->written ? reply.ok() : reply.error(work->written.error());
-          });
-        });
+    store_settings(node, {.is_by_person = is_by_person}, [&node, client](const Result<>& written) {
+      if (!written) {
+        node.logger().warning("Cannot rewrite the configuration file: {}", written.error().text());
+      } else {
+        node.logger().notice(
+            "CONFIG REWRITE has written the current settings to the configuration file.");
+      }
+      answer(client, [written](resp::ReplyWriter& reply) {
+        written ? reply.ok() : reply.error(written.error());
+      });
+    });
   });
   return {};
 }

@@ -10,10 +10,12 @@
 #include "dispatch/scripts.h"
 #include "node/admin/debug_handlers.h"
 #include "node/clients/access.h"
+#include "node/clients/deferred.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/families.h"
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
+#include "node/stored_settings.h"
 
 namespace banyan::node {
 
@@ -26,9 +28,17 @@ bool is_on(Call& call, std::size_t word) { return parse_int(call.arg(word)).valu
 
 Result<> config_rewrite_all(Call& call) {
   Node& node = node_of(call);
-  if (const auto result = node.config().rewrite(node.env().files(), true); !result)
-    return fail(fmt::format("CONFIG-REWRITE-FORCE-ALL failed: {}", result.error().text()));
-  call.reply.ok();
+  TRY(const DeferredReply client, defer_reply(call));
+  node.env().main_loop().post([&node, client] {
+    const Worker::Inside inside(node.main_worker());  // for the settings
+    store_settings(node, {.is_by_person = true, .write_defaults = true},
+                   [client](const Result<>& written) {
+                     if (written)
+                       return answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
+                     answer_error(client, fmt::format("ERR CONFIG-REWRITE-FORCE-ALL failed: {}",
+                                                      written.error().text()));
+                   });
+  });
   return {};
 }
 

@@ -4,6 +4,7 @@
 
 #include "node/clients/worker.h"
 #include "node/replication/replication.h"
+#include "node/stored_settings.h"
 
 namespace banyan::node {
 namespace {
@@ -57,15 +58,19 @@ void Departure::tick() {
 
 void Departure::end() {
   announce(false);
-  if (!node_.replication().is_replica()) {
+  Task over = std::exchange(over_, nullptr);
+  const bool is_replica = node_.replication().is_replica();
+  if (!is_replica)
     node_.logger().warning("No replica has taken over. This server shuts down as the primary.");
-  } else if (!node_.config().file().empty()) {
-    // The Sentinels' CONFIG REWRITE may come too late, and the server would return as a primary.
-    if (const Result<> written = node_.config().rewrite(node_.env().files()); !written)
+  if (!is_replica || node_.config().file().empty()) return over();
+  // The Sentinels' CONFIG REWRITE may come too late, and the server would return as a primary.
+  const Worker::Inside inside(node_.main_worker());
+  store_settings(node_, {}, [this, over = std::move(over)](const Result<>& written) mutable {
+    if (!written)
       node_.logger().warning("Could not save the new role in the configuration file: {}",
                              written.error().describe());
-  }
-  std::exchange(over_, nullptr)();
+    over();
+  });
 }
 
 }  // namespace banyan::node

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/text_file.h"
+#include "config/acl_file_merge.h"
 #include "node/clients/auth.h"
 #include "node/clients/client_handlers.h"
 #include "users/equivalents.h"
@@ -54,7 +55,8 @@ void on_default_user(Node& node) {
   refresh_unauthenticated(node);
 }
 
-Result<users::Definitions> read_users(Node& node) {
+// `acl_text` gets the text of the ACL file, if there is one.
+Result<users::Definitions> read_users(Node& node, std::string& acl_text) {
   const config::Security& security = node.settings().security;
   const users::Grammar& grammar = node.shared().users.grammar();
   if (security.acl_file.empty()) return users::read_configured(security, grammar);
@@ -68,6 +70,7 @@ Result<users::Definitions> read_users(Node& node) {
   const auto text = read_acl_text(node.env().files(), security.acl_file);
   if (!text)
     return fail("The server cannot start with this ACL file: " + std::string(text.error().text()));
+  acl_text = *text;
   auto read = users::read_acl_file(*text, security.acl_file, grammar);
   if (read) return read;
   return fail("The server cannot start with this ACL file: " + std::string(read.error().text()));
@@ -110,7 +113,8 @@ Result<> load_users(Node& node) {
   Rights first = users.default_user()->rights();
   first.set_password(security.password);
   users.set(users::kDefaultName, std::move(first));
-  TRY(users::Definitions read, read_users(node));
+  std::string acl_text;
+  TRY(users::Definitions read, read_users(node, acl_text));
   users.edit_roles() = std::move(read.roles);
   for (auto& [name, rights] : read.users) {
     if (!rights.is_on())
@@ -121,6 +125,7 @@ Result<> load_users(Node& node) {
     note_barred_equivalents(node, name, rights);
     users.set(name, std::move(rights));
   }
+  *node.config().acl_file_edits() = config::ledger_of_acl_file(acl_text, users.lines());
   // If requirepass is set and the default user has `nopass`, Redis silently admits every client.
   // Redis's CONFIG REWRITE leaves such a user line in the files of servers without a password.
   if (security.password.empty() || !users.default_user()->rights().takes_any_password()) return {};

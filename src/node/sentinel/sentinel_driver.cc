@@ -4,6 +4,7 @@
 #include "base/overloaded.h"
 #include "base/password_file.h"
 #include "node/clients/worker.h"
+#include "node/stored_settings.h"
 #include "protocols/sentinel/conf_lines.h"
 
 namespace banyan::node {
@@ -36,7 +37,7 @@ Result<> SentinelDriver::start() {
         "A Sentinel stores its state in its configuration file. Start it with the path of a "
         "writable file.");
   config.edit().sentinel = write_lines(sentinel_->configuration());
-  if (const Result<> written = config.rewrite(node_.env().files()); !written)
+  if (const auto written = config.rewrite(node_.env().files()); !written)
     return fail(fmt::format(
         "The Sentinel cannot start because it cannot write its configuration file {}: {}",
         config.file(), written.error().describe()));
@@ -170,30 +171,24 @@ void SentinelDriver::when_stored(OnStored on_stored) {
 
 void SentinelDriver::store(quorum::Promises::Number number) {
   node_.config().edit().sentinel = write_lines(sentinel_->configuration());
-  struct Work {
-    std::move_only_function<Result<>(Files&) const> write;
-    Result<> result;
-  };
-  const auto work = std::make_shared<Work>(node_.config().rewriting(), Result<>());
-  node_.main_worker().loop().offload(
-      [work, &files = node_.env().files()] { work->result = work->write(files); },
-      [this, work, number] {
-        if (work->result) {
+  store_settings(
+      node_, {.is_by_person = !storing_.empty()}, [this, number](const Result<>& result) {
+        if (result) {
           node_.logger().notice("Saved the state of this Sentinel in its configuration file.");
         } else {
           node_.logger().warning(
               "Cannot save the state of this Sentinel: {}. Check the free space and the "
               "permissions of its configuration file.",
-              work->result.error().describe());
+              result.error().describe());
         }
         // A failed write fails all waiting requests. A successful one may be too old for some of
         // them.
-        const auto end = work->result ? storing_.upper_bound(number) : storing_.end();
+        const auto end = result ? storing_.upper_bound(number) : storing_.end();
         std::vector<OnStored> waiting;
         for (auto each = storing_.begin(); each != end; each = storing_.erase(each))
           waiting.push_back(std::move(each->second));
-        tell(sentinel::Stored{number, work->result.has_value()});
-        for (OnStored& on_stored : waiting) on_stored(work->result);
+        tell(sentinel::Stored{number, result.has_value()});
+        for (OnStored& on_stored : waiting) on_stored(result);
       });
 }
 
