@@ -182,7 +182,8 @@ Verdict Dispatcher::run_with_care(Session& session, const Request& request, Byte
   const bool is_asking = session.is_asking;  // it also holds for the commands of a script
 
   const CommandSpec* spec = request.found.spec;
-  if (verdict == Verdict::runs) message_delivery_.begin_command(session, *spec);
+  if (verdict == Verdict::runs && !judge_.answers_busy())
+    message_delivery_.begin_command(session, *spec);
   const resp::Output::Mark mark = output.mark();
   if (session.reply_mode == ReplyMode::skip_next) session.reply_mode = ReplyMode::skipping;
   if (!verdict) {
@@ -310,8 +311,12 @@ Result<> Dispatcher::perform(Session& session, const Request& request, Hold hold
 
 void Dispatcher::show(const Session& session, const CommandSpec& spec,
                       std::span<const Bytes> words) {
-  if (shared_.policy.is_monitored && !shared_.policy.loading) [[unlikely]]
-    show_to_monitors(message_delivery_, session, spec, words, runner_.context().now);
+  if (!shared_.policy.is_monitored || shared_.policy.loading) [[likely]]
+    return;
+  // A long script holds the order of messages, for which SCRIPT KILL must not wait.
+  if (judge_.answers_busy() || (has(spec.flags, Flag::allow_busy) && shared_.long_scripts != 0))
+    return;
+  show_to_monitors(message_delivery_, session, spec, words, runner_.context().now);
 }
 
 void Dispatcher::begin_monitoring(Session& session) {

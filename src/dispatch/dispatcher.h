@@ -35,7 +35,9 @@ namespace banyan::dispatch {
 
 class Dispatcher final : public commands::EffectLog {
  public:
-  // `answers_busy`: while a script keeps the node busy, and only what is allowed then.
+  // `answers_busy`: while a script keeps the node busy, and only what is allowed then. The script
+  // may hold any lock and the order of messages, so such a dispatcher takes neither. It leaves
+  // watches, subscriptions and monitors alone, and makes a command wait that would end them.
   Dispatcher(Shared& shared, Host& host, unsigned worker, std::uint64_t seed,
              bool answers_busy = false);
   ~Dispatcher();

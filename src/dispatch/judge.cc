@@ -44,10 +44,20 @@ static bool may_subscribe_when_full(const Session& session, std::span<const Byte
          is_resubscriber_name(session.name);
 }
 
+// Whether the command, even if it is refused, ends something that other workers know of the client.
+static bool ends_ties(const Session& session, const CommandSpec* spec) {
+  const ClientState* state = find_state(session);
+  if (state == nullptr || spec == nullptr) return false;
+  return (has(spec->flags, Flag::forgets_watches) && !state->watches.keys.empty()) ||
+         (has(spec->flags, Flag::changes_subscriptions) && has(spec->flags, Flag::allow_busy) &&
+          state->subscriptions.hears());
+}
+
 // service.cc repeats the checks that are the same for all clients.
 Result<Verdict> Judge::judge(Session& session, const Request& request) {
   if (session.close_asap) return Verdict::gone;
   is_redirected_ = false;
+  if (answers_busy_ && ends_ties(session, request.found.spec)) return Verdict::waits;
   TRY_DO(admit(session, request.found, batch_.words(request)));
   TRY_DO(check_rights(shared_, session, request.found, batch_.words(request), Occasion::received));
   if (answers_busy_) {
@@ -101,11 +111,9 @@ Result<> Judge::judge_urgent(const Session& session, const Request& request) con
   const Flag flags = request.found.spec->flags;
   const ClientState* state = find_state(session);
   const bool is_in_transaction = state != nullptr && state->transaction.open;
-  const bool is_possible =
-      request.key_count == 0 && !request.reads_any_key &&
-      !has(flags, Flag::exclusive | Flag::main_worker) &&
-      (!has(flags, Flag::forgets_watches) || state == nullptr || state->watches.keys.empty()) &&
-      (!is_in_transaction || has(flags, Flag::not_queued));
+  const bool is_possible = request.key_count == 0 && !request.reads_any_key &&
+                           !has(flags, Flag::exclusive | Flag::main_worker) &&
+                           (!is_in_transaction || has(flags, Flag::not_queued));
   if (has(flags, Flag::allow_busy) && is_possible) return {};
   return busy_with_script(shared_);
 }

@@ -45,6 +45,7 @@ class Judge {
     any_lease_is_over_ = lease_is_over_ || shared_.policy.lag_lease.is_over(now);
   }
   bool is_lease_over() const { return lease_is_over_; }
+  bool answers_busy() const { return answers_busy_; }
 
   // Whether judge() would let the command run, as far as the cheap checks can tell.
   [[gnu::always_inline]] bool is_plainly_admitted(const commands::Session& session,

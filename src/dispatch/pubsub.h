@@ -15,14 +15,13 @@
 #include <array>
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/yield_point.h"
+#include "data/store/lock.h"
 
 namespace banyan::dispatch {
 
@@ -65,6 +64,8 @@ class PubSub {
 
   void begin() { mutex_.lock(); }
   void end() { mutex_.unlock(); }
+  // Wakes those that wait in begin(), because a script takes long. Any thread.
+  void wake() { mutex_.wake(); }
   // Subscriptions of all clients. Any thread.
   std::size_t count(Topic topic) const {
     return counts_[static_cast<std::size_t>(topic)].load(std::memory_order_relaxed);
@@ -118,7 +119,7 @@ class PubSub {
   };
 
   std::array<std::atomic<std::size_t>, kTopics> counts_ = {};
-  Yielding<std::mutex> mutex_;  // the order
+  store::PartitionLock mutex_;  // the order; a worker that waits for it still answers BUSY
   std::array<Names, kTopics> topics_;
   std::vector<Box> inboxes_;
 };

@@ -457,7 +457,11 @@ void Scripts::begin_long() {
   shared_.runs_long_function = state_.is_function();
   shared_.long_scripts.fetch_add(1);
   shared_.gate.wake();
-  if (!running_->is_alone) shared_.keyspace.wake(running_->locks);
+  if (running_->is_alone) return;
+  shared_.pubsub.wake();
+  // A worker that waits for the script may itself hold locks for which others wait.
+  for (unsigned partition = 0; partition < shared_.keyspace.partition_count(); ++partition)
+    shared_.keyspace.wake(store::LockSet(partition));
 }
 
 Result<> Scripts::was_ended() const { return fail("Script killed by user with SCRIPT KILL..."); }

@@ -83,6 +83,44 @@ def test_a_backup_may_report_during_a_long_script(nodes: Nodes):
         assert "Script killed by user" in error_of(client, "PING")
 
 
+def test_watches_and_subscriptions_outlast_a_long_script(nodes: Nodes):
+    for threads in (1, 4):
+        node = nodes.banyan(threads=threads, busy_reply_threshold=50)
+        watcher, listener, resetting, leaving, monitor = (node.client() for _ in range(5))
+        watcher.pipeline([("WATCH", "held"), ("MULTI",), ("SET", "k", 1)])
+        for each in (listener, resetting, leaving):
+            each.pipeline([("HELLO", 3), ("WATCH", "held")])
+            each.send("SUBSCRIBE", "news")
+            each.read_push()
+        monitor.call("MONITOR")
+        client = begin(node, "redis.call('GET', 'h' .. 'eld') "
+                             "redis.call('PUBLISH', 'news', 'early') " + FOR_EVER)
+        watcher.send("EXEC")
+        resetting.send("RESET")
+        leaving.close()
+        assert listener.call("AUTH", "default", "any") == "OK"
+        assert node.call("SCRIPT", "KILL") == "OK"
+        assert "Script killed by user" in error_of(client, "PING")
+        assert watcher.answer() == ["OK"] and resetting.answer() == "RESET"
+        assert listener.read_push() == [b"message", b"news", b"early"]
+        wait_until(lambda: node.call("PUBSUB", "NUMSUB", "news")[1] == 1, "one subscriber is left")
+        assert node.info("clients")["watching_clients"] == "1"
+
+
+def test_a_script_that_has_published_can_be_ended_while_others_wait_to_publish(nodes: Nodes):
+    node = nodes.banyan(threads=4, busy_reply_threshold=50)
+    node.client().call("SUBSCRIBE", "news")
+    publishers = [node.client() for _ in range(16)]
+    client = node.client()
+    client.send("EVAL", "redis.call('PUBLISH', 'news', KEYS[1]) " + FOR_EVER, 1, "key")
+    wait_until(lambda: node.error_of("FUNCTION", "STATS").startswith("BUSY"), "it is busy")
+    for publisher in publishers:
+        publisher.send("PUBLISH", "news", "late")
+    wait_until(lambda: sum(each.has_data() for each in publishers) >= 13, "all workers answer")
+    assert node.call("SCRIPT", "KILL") == "OK"
+    assert "Script killed by user" in error_of(client, "PING")
+
+
 def test_the_command_after_the_end_of_a_long_script_runs(nodes: Nodes):
     """The workers that answered BUSY may not have noticed the end when the command arrives."""
     node = nodes.banyan(threads=4, busy_reply_threshold=1)

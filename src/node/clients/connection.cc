@@ -15,6 +15,11 @@ constexpr std::size_t kHeldInputMax = 64 * 1024;
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
 constexpr std::size_t kLargeReplyBytes = 256 * 1024;
 
+bool is_being_served(WorkerBase& worker, const ClientSession& session) {
+  const auto running = worker.dispatcher().running();
+  return running && &running->session == &session;
+}
+
 }  // namespace
 
 Connection::Connection(WorkerBase& worker, std::unique_ptr<Stream> stream, std::uint64_t id)
@@ -49,9 +54,7 @@ void Connection::on_readable() {
 
 // In the middle of another callback, which may be this client's, and has the worker's buffer.
 void Connection::answer_busy(dispatch::Dispatcher& dispatcher) {
-  const auto running = worker_.dispatcher().running();
-  const bool is_running = running && &running->session == &session_;
-  if (is_running || blocked_) return;
+  if (is_being_served(worker_, session_) || blocked_) return;
   if (parser_.gathers_apart()) {
     const std::span<char> room = parser_.room();
     parser_.add(read(room.first(std::min(room.size(), kReadAtOnceMax))));
@@ -61,7 +64,10 @@ void Connection::answer_busy(dispatch::Dispatcher& dispatcher) {
   if (closing_ || parser_.gathers_apart() || pending_.empty()) return;
   // The script may have ended since the worker looked, and this client may know that already.
   if (worker_.shared().long_scripts == 0) return yield();
-  (void)run_with(dispatcher, pending_.bytes(), true);
+  if (run_with(dispatcher, pending_.bytes(), true).paused) {
+    blocked_ = paused_ = false;
+    yield();  // until the worker is free again
+  }
   if (!closing_ && !flush_queued_) flush();
 }
 
@@ -233,8 +239,12 @@ void Connection::flush() {
 }
 
 void Connection::send_output() {
+  const bool is_busy = worker_.busy_dispatcher() != nullptr;
+  // The reply of a command that has not ended may still be taken back.
+  if (is_busy && is_being_served(worker_, session_)) [[unlikely]]
+    return;
   // By the time the client reads its last reply, it must not count as a subscriber any more.
-  if (session_.close_after_reply && !closing_)
+  if (session_.close_after_reply && !closing_ && !is_busy)
     worker_.dispatcher().withdraw(session_, worker_.dispatcher());
   if (output_.is_cut()) [[unlikely]] {
     (void)close_if_over_limit();
@@ -392,7 +402,8 @@ void Connection::close() {
   closing_ = true;
   worker_.census().note_activity(*this, census_record_);
   if (counted_bytes_ != 0) count_memory();
-  worker_.dispatcher().forget(session_);
+  // This needs locks that a long script may hold. The worker then does it at the end of its turn.
+  if (worker_.busy_dispatcher() == nullptr) worker_.dispatcher().forget(session_);
   if (stream_ != nullptr) {
     stream_->watch_readable(false);
     stream_->watch_writable(false);

@@ -91,6 +91,8 @@ bool Worker::end_turn() {
   std::vector<std::uint64_t> ids;
   ids.swap(to_close_);
   for (const std::uint64_t id : ids) {
+    // It may have been closed during a long script.
+    if (Connection* connection = find(id)) dispatcher_.forget(connection->session());
     const auto found = connections_.find(id);
     if (found == connections_.end()) continue;
     CHECK(found->second->is_closing());
