@@ -33,6 +33,10 @@ BESIDES = {
     "auth": ["AUTH default any"],
     "client capa": ["CLIENT CAPA redirect"],
     "cluster syncslots": [f"CLUSTER SYNCSLOTS IMPORT {ID} {ID} 0 9"],
+    "active peer": [f"ACTIVE PEER {words}" for words in (
+        "NODES fra", "PULL", "PART", "COMPARE x", "COPY fra x x", "FOLLOW fra x ams 0 0")],
+    "quorum leads": [f"QUORUM LEADS 9 127.0.0.1:{CLOSED_PORT} 0"],
+    "quorum promise": [f"QUORUM PROMISE 9 127.0.0.1:{CLOSED_PORT}"],
     "ft.create": ["FT.CREATE index SCHEMA a TAG"],
     "ft._part": ["FT._PART 0 FT.SEARCH index *"]}
 # What a connection has done before. The last ones get no reply to what they send afterwards.
@@ -176,13 +180,39 @@ def test_no_command_ends_a_server_beside_a_long_script_with_declared_keys(nodes:
                     (special, special), may_wait=True)
 
 
+def save_keys(node: Node) -> None:
+    node.client().pipeline([("SET", number, 1) for number in range(5000)] + [("SAVE",)])
+    node.stop()
+
+
+def load_slowly(node: Node, *options: str) -> None:
+    node.launch("--key-load-delay", "100000", *options)
+    wait_until(lambda: node.info("persistence")["loading"] == "1", "it is loading")
+
+
 def test_no_command_ends_a_server_that_is_loading(nodes: Nodes):
     for node, commands in servers(nodes):
-        node.client().pipeline([("SET", number, 1) for number in range(5000)] + [("SAVE",)])
-        node.stop()
-        node.launch("--key-load-delay", "100000")
-        wait_until(lambda: node.info("persistence")["loading"] == "1", "it is loading")
+        save_keys(node)
+        load_slowly(node)
         try_all(node, still_loading, commands)
+
+
+def test_no_command_ends_a_replica_a_voter_or_a_site_that_is_loading_or_paused(nodes: Nodes):
+    node = nodes.banyan(threads=2, repl_diskless_sync_delay=0)
+    commands = examples_of(node)
+    save_keys(node)
+    for mode in (f"--replicaof {NOWHERE}", f"--active-site ams --active-peer fra {NOWHERE}",
+                 f"--repl-ack-mode quorum --repl-voters {node.address} 127.0.0.1:{CLOSED_PORT}"):
+        print(mode)
+        load_slowly(node, *mode.split())
+        try_all(node, still_loading, commands)
+        node.kill()
+        member = nodes.banyan(threads=2, repl_diskless_sync_delay=0)
+        member.stop()
+        member.launch(*mode.replace(node.address, member.address).split())
+        wait_until(lambda: member.info("persistence")["loading"] == "0", "it has started")
+        try_all(member, lambda each: pause(each, "WRITE"), commands)
+        member.kill()
 
 
 def test_no_command_ends_a_server_that_is_paused(nodes: Nodes):
