@@ -70,8 +70,10 @@ Result<RewriteNotes> merge_into_acl_file(Files& files, const std::string& path,
     write_ours(item);
   }
   for (const std::string& line : running) write_ours(item_of_acl_line(line));
-  TRY_DO(write_whole_file(files, path, text));
-  ledger.note_written(merge, items_of_acl_lines(lines_of_acl_text(text)), ours);
+  Result<> stored = write_whole_file(files, path, text);
+  if (stored || read_text_file(files, path) == text)
+    ledger.note_written(merge, items_of_acl_lines(lines_of_acl_text(text)), ours);
+  TRY_DO(std::move(stored));
   return std::move(merge.notes);
 }
 

@@ -4,7 +4,7 @@
 // Invariants   Comments and the order of the lines stay. The running value wins a conflict, because
 //              only ACL SAVE writes this file.
 // Threads      None. The calls that share a ledger must run one after the other.
-// Failure      The file and the ledger stay as they were.
+// Failure      The file has its old text or its new one, and the ledger knows which.
 #pragma once
 
 #include <span>

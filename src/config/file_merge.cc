@@ -203,6 +203,8 @@ Result<std::string> Merger::text(Files& files, Bytes old_text) const {
   if (keeps_any("sentinel")) settings.sentinel = merged_sentinel();
   RewriteOptions options = wanted_.options;
   options.kept = merge_.kept;
+  if (options.kept.contains("cluster-enabled") || options.kept.contains("cluster-databases"))
+    options.kept.insert("databases");            // which follows from these
   if (keeps_any("user") || keeps_any("role")) {  // the Rewriter drops them beside an ACL file
     security.acl_file.clear();
     options.kept.insert("aclfile");
@@ -223,8 +225,11 @@ Result<std::optional<RewriteNotes>> try_merge(Files& files, const FileMerge& wan
   FileReading written(files, wanted, text);
   if (exists && read_text_file(files, wanted.path).value_or(old_text) != old_text)
     return std::nullopt;
-  TRY_DO(write_whole_file(files, wanted.path, text));
-  ledger.note_written(merger.merge(), std::move(written.items), running);
+  Result<> stored = write_whole_file(files, wanted.path, text);
+  // A failed sync can leave the new text in place, which must not pass for an edit.
+  if (stored || read_text_file(files, wanted.path) == text)
+    ledger.note_written(merger.merge(), std::move(written.items), running);
+  TRY_DO(std::move(stored));
   return merger.merge().notes;
 }
 

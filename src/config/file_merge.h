@@ -6,7 +6,7 @@
 //              other members rely on it. It wins any other conflict only if a person has asked for
 //              the rewrite.
 // Threads      None. The rewrites that share a ledger must run one after the other.
-// Failure      The file and the ledger stay as they were.
+// Failure      The file has its old text or its new one, and the ledger knows which.
 #pragma once
 
 #include "base/env.h"

@@ -89,6 +89,17 @@ TEST_F(FileMergeTest, a_new_role_replaces_an_edited_one) {
   EXPECT_EQ(conflicts, "replicaof.");
 }
 
+TEST_F(FileMergeTest, what_a_failed_rewrite_has_left_is_no_edit) {
+  start("replicaof 10.0.0.1 1\n");
+  config->edit().replication.primary_host = "10.0.0.2";
+  files.fails_to_sync_directories = true;
+  ASSERT_FALSE(config->rewrite(files));
+  ASSERT_EQ(files.contents["/r.conf"], "replicaof 10.0.0.2 1\n");
+  files.fails_to_sync_directories = false;
+  config->edit().replication.primary_host = "10.0.0.1";
+  EXPECT_EQ(rewrite(), "replicaof 10.0.0.1 1\n");
+}
+
 TEST_F(FileMergeTest, a_line_with_a_mistake_stays) {
   start("maxmemory 0\nrequirepass old\n");
   edit("maxmemory 4gbb\nrequirepass \"new\nof-the-next-version yes\n");

@@ -18,6 +18,7 @@ class MemoryFiles final : public Files {
   std::map<std::string, std::string> contents;  // by path, as it was given
   std::string directory = "/data";
   bool is_full = false;  // every write fails
+  bool fails_to_sync_directories = false;
 
   Result<std::unique_ptr<File>> open_read(const std::string& path) override {
     if (!contents.contains(path)) return fail(Errc::io, "No such file or directory");
@@ -52,7 +53,10 @@ class MemoryFiles final : public Files {
     }
     return names;
   }
-  Result<> sync_directory(const std::string&) override { return {}; }
+  Result<> sync_directory(const std::string&) override {
+    if (fails_to_sync_directories) return fail(Errc::io, "Input/output error");
+    return {};
+  }
   Result<std::string> working_directory() override { return directory; }
   Result<> change_directory(const std::string& path) override {
     directory = path;

@@ -255,8 +255,7 @@ Result<> Rewriter::overrule_includes() {
   ConfigReader reader(files_, read, options_.sentinel_mode, options_.directory);
   std::vector<std::string> warnings;
   reader.read_despite_errors(text(), path_);
-  // In cluster mode this adjusts the number of databases, which an edit of the mode must not cause.
-  if (read.cluster.enabled == settings_.cluster.enabled && !reader.finish(warnings)) return {};
+  if (!reader.finish(warnings)) return {};
   for (const std::span<const Setting> group : all_settings()) {
     for (const Setting& setting : group) {
       if (options_.kept.contains(std::string(setting.name)) ||
