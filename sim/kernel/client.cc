@@ -22,7 +22,7 @@ void Client::send(Bytes bytes) {
 void Client::close() { end(State::closed); }
 
 void Client::close_with_reset() {
-  if (stream_) stream_->reset_on_close();
+  if (stream_) stream_->reset_on_close(true);
   end(State::closed);
 }
 

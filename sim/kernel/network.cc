@@ -197,14 +197,19 @@ void Network::grant(SocketId writer, std::size_t count) {
   notify(*socket);
 }
 
-void Network::close(SocketId id, bool reset) {
+void Network::reset_on_close(SocketId id, bool on) {
+  if (Socket* socket = get(id)) socket->resets_on_close = on;
+}
+
+void Network::close(SocketId id) {
   Socket* socket = get(id);
   if (!socket || socket->is_released) return;
   socket->is_released = true;
   const bool has_peer = socket->peer_id != SocketId::none && socket->error == 0;
   if (has_peer && !socket->is_cut) {
     // As Linux does: closing with unread bytes resets, and what was under way may be lost.
-    const bool must_reset = reset || socket->unread() > 0;
+    const bool must_reset = socket->resets_on_close || socket->unread() > 0;
+    if (must_reset && socket->is_held) socket->out.clear();  // nothing is retransmitted
     if (must_reset) lose_tail(*socket);
     push(*socket, must_reset ? Segment::Kind::reset : Segment::Kind::finish, {});
   }

@@ -65,7 +65,8 @@ class Network {
   void unlisten(ListenerId listener);
 
   SocketId connect(NodeId node, const Address& to, const Address& source);
-  void close(SocketId socket, bool reset);
+  void close(SocketId socket);
+  void reset_on_close(SocketId socket, bool on);
   IoResult read(SocketId socket, char* to, std::size_t room);
   IoResult write(SocketId socket, Bytes data);
   bool is_readable(SocketId socket) const;  // something to read, or the end (for ever)

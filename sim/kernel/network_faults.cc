@@ -9,7 +9,7 @@ void Network::end_process(NodeId node) {
   std::vector<SocketId> mine;
   for (const auto& [id, socket] : sockets_)
     if (socket.node == node && !socket.is_released) mine.push_back(id);
-  for (const SocketId id : mine) close(id, false);
+  for (const SocketId id : mine) close(id);
   std::erase_if(listeners_, [node](const auto& entry) { return entry.second.node == node; });
   kernels_.erase(node);
 }

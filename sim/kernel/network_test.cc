@@ -179,13 +179,27 @@ TEST_F(NetworkTest, closing_lets_the_peer_read_everything_first) {
 TEST_F(NetworkTest, a_reset_is_an_error_once_and_then_closed) {
   join();
   server.reads_by_itself = false;
-  client.stream->reset_on_close();
+  client.stream->reset_on_close(true);
   client.stream.reset();
   ASSERT_TRUE(world.run_until([&] { return server.readable > 0; }, 1s));
   EXPECT_EQ(server.read_some(10), IoResult::Status::error);
   EXPECT_EQ(server.error, ECONNRESET);
   EXPECT_EQ(server.read_some(10), IoResult::Status::closed);
   EXPECT_EQ(server.stream->write("x").error, EPIPE);
+}
+
+TEST_F(NetworkTest, a_reset_shows_before_the_bytes_that_have_arrived_are_read) {
+  join();
+  server.reads_by_itself = false;
+  server.stream->watch_readable(false);
+  static_cast<void>(client.stream->write("early"));
+  world.run_for(1s);
+  EXPECT_FALSE(server.stream->was_reset());
+  client.stream->reset_on_close(true);
+  client.stream.reset();
+  world.run_for(1s);
+  EXPECT_TRUE(server.stream->was_reset());
+  EXPECT_EQ(server.read_some(10), IoResult::Status::ok);
 }
 
 TEST_F(NetworkTest, closing_with_unread_bytes_resets) {

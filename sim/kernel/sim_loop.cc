@@ -252,7 +252,10 @@ void SimLoop::on_accept(ListenerId listener, SocketId socket) {
 void SimLoop::run_accept(const Item& item) {
   const auto it = listeners_.find(ListenerId{item.id});
   // The callback may close its own listener: it must not be destroyed while it runs.
-  if (it == listeners_.end()) return place_.network.close(item.socket, true);
+  if (it == listeners_.end()) {
+    place_.network.reset_on_close(item.socket, true);
+    return place_.network.close(item.socket);
+  }
   OnAccept on_accept = std::exchange(it->second, nullptr);
   on_accept(make_stream(item.socket));
   const auto again = listeners_.find(ListenerId{item.id});

@@ -10,7 +10,7 @@ namespace banyan::sim {
 SimStream::~SimStream() {
   if (!process_->is_alive()) return;
   owner_->forget(id_);
-  if (process_->may_act()) network_.close(id_, reset_on_close_);
+  if (process_->may_act()) network_.close(id_);
 }
 
 void SimStream::attach(Loop& loop, StreamHandler& handler) {
@@ -70,6 +70,15 @@ Address SimStream::local() const {
 Address SimStream::peer() const {
   const Socket* socket = process_->is_alive() ? network_.find(id_) : nullptr;
   return socket ? socket->peer : Address{};
+}
+
+void SimStream::reset_on_close(bool on) {
+  if (process_->may_act()) network_.reset_on_close(id_, on);
+}
+
+bool SimStream::was_reset() {
+  const Socket* socket = process_->is_alive() ? network_.find(id_) : nullptr;
+  return socket && socket->error == ECONNRESET && !socket->peer_finished;
 }
 
 void SimStream::set_keep_alive(std::chrono::seconds interval) {

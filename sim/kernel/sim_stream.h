@@ -45,7 +45,8 @@ class SimStream final : public Stream {
   Duration unacknowledged_for() const override;
   void set_keep_alive(std::chrono::seconds interval) override;
   void set_no_delay(bool) override {}
-  void reset_on_close() override { reset_on_close_ = true; }
+  void reset_on_close(bool on) override;
+  bool was_reset() override;
 
   // For the loop. `is_queued`: it has an event for this stream in its queue already.
   SocketId id() const { return id_; }
@@ -64,7 +65,6 @@ class SimStream final : public Stream {
   StreamHandler* handler_ = nullptr;
   bool watch_readable_ = false;
   bool watch_writable_ = false;
-  bool reset_on_close_ = false;
 };
 
 class SimListener final : public Listener {

@@ -32,6 +32,7 @@ struct Socket {
 
   bool is_connected = false;
   bool is_released = false;
+  bool resets_on_close = false;
   bool is_cut = false;  // what is written from now on gets lost
 
   std::string inbox;

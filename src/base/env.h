@@ -105,8 +105,12 @@ class Stream {
   virtual Duration unacknowledged_for() const { return {}; }
   virtual void set_keep_alive(std::chrono::seconds interval) = 0;  // 0 = off
   virtual void set_no_delay(bool on) = 0;
-  // Before the destructor: make the close send a reset, so that the peer drops what is in flight.
-  virtual void reset_on_close() = 0;
+  // Makes the close send a reset, also if the process is killed. Our kernel then drops the bytes
+  // that the peer has not acknowledged, instead of retransmitting them for minutes.
+  virtual void reset_on_close(bool on) = 0;
+  // Whether the peer has reset the connection without closing it first. read() reports that only
+  // after all the bytes that arrived earlier. This costs a system call.
+  virtual bool was_reset() { return false; }
 };
 
 class Listener {

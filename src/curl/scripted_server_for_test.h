@@ -62,7 +62,7 @@ class ScriptedServer {
     if (!answer.empty()) {
       EXPECT_EQ(net::write_some(*peer.stream, answer), answer.size());
     }
-    if (then == Then::reset) peer.stream->reset_on_close();
+    if (then == Then::reset) peer.stream->reset_on_close(true);
     if (then != Then::stay_open) peer.stream.reset();
     on_request();
   }

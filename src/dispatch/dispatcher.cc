@@ -100,6 +100,7 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
         outcome.consumed = base + (ran ? request.end : request.begin);
         outcome.blocked = std::exchange(is_reply_deferred_, false) || !ran;
         outcome.paused = verdict == Verdict::waits;
+        if (outcome.paused) session.last_command = request.found.spec->name;
         outcome.needs_main = verdict == Verdict::needs_main;
         outcome.served_enough = !must_stop;
         ran ? parser.reset() : parser.give_again();

@@ -137,9 +137,20 @@ void KernelStream::set_no_delay(bool on) {
   if (is_tcp() && socket_.is_open()) set_option(socket_.get(), IPPROTO_TCP, TCP_NODELAY, on);
 }
 
-void KernelStream::reset_on_close() {
-  resets_on_close_ = true;
-  if (socket_.is_open()) set_reset_on_close(socket_.get());
+void KernelStream::reset_on_close(bool on) {
+  resets_on_close_ = on;
+  if (socket_.is_open()) set_reset_on_close(socket_.get(), on);
+}
+
+// The kernel forgets the error when it is asked for it, so it is kept as in failed_write(). A reset
+// that follows an orderly close leaves EPIPE.
+bool KernelStream::was_reset() {
+  if (!is_tcp() || state_ != State::connected) return false;
+  int error = 0;
+  socklen_t size = sizeof error;
+  if (::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == ECONNRESET)
+    write_error_ = error;
+  return write_error_ == ECONNRESET;
 }
 
 void KernelStream::on_ready(std::uint32_t events) {
@@ -261,7 +272,7 @@ void KernelStream::adopt(os::Descriptor socket) {
   registered_ = 0;
   if (has_no_delay_) set_no_delay(true);
   if (keep_alive_ > 0s) set_keep_alive(keep_alive_);
-  if (resets_on_close_) reset_on_close();
+  if (resets_on_close_) reset_on_close(true);
   watch(EPOLLOUT);
 }
 

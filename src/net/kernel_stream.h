@@ -49,7 +49,8 @@ class KernelStream final : public Stream, private Source {
   Duration unacknowledged_for() const override;
   void set_keep_alive(std::chrono::seconds interval) override;
   void set_no_delay(bool on) override;
-  void reset_on_close() override;
+  void reset_on_close(bool on) override;
+  bool was_reset() override;
 
   // For an owner that reads ahead of its own reader: some of what it has read is left, so that
   // on_readable() must follow although the kernel has nothing to tell.

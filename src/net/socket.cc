@@ -114,8 +114,8 @@ bool kernel_reports_acknowledgements() {
          info.tcpi_snd_mss != 0;
 }
 
-void set_reset_on_close(int fd) {
-  const linger reset{.l_onoff = 1, .l_linger = 0};
+void set_reset_on_close(int fd, bool on) {
+  const linger reset{.l_onoff = on ? 1 : 0, .l_linger = 0};
   ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
 }
 

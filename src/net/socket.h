@@ -55,6 +55,6 @@ Duration unacknowledged_for(int fd);
 // False where unacknowledged_for() is always zero, as under gVisor.
 bool kernel_reports_acknowledgements();
 // Makes close() send a reset instead of an orderly end.
-void set_reset_on_close(int fd);
+void set_reset_on_close(int fd, bool on = true);
 
 }  // namespace banyan::net

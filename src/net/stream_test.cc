@@ -319,7 +319,7 @@ TEST_F(StreamTest, reset_on_close_is_what_the_peer_gets) {
   EchoServer server(loop, any_port());
   Peer client;
   client.connected = [&] {
-    server.sessions.begin()->second->stream().reset_on_close();
+    server.sessions.begin()->second->stream().reset_on_close(true);
     server.sessions.clear();
   };
   client.readable = [&] {
@@ -336,7 +336,7 @@ TEST_F(StreamTest, writing_to_a_peer_that_has_gone_is_an_error_not_a_signal) {
   EchoServer server(loop, any_port());
   Peer client;
   client.connected = [&] {
-    server.sessions.begin()->second->stream().reset_on_close();
+    server.sessions.begin()->second->stream().reset_on_close(true);
     server.sessions.clear();
     client.stream->watch_readable(false);
     client.stream->watch_writable(true);
@@ -360,7 +360,7 @@ TEST_F(StreamTest, an_unwatched_hang_up_does_not_spin_the_loop) {
   Peer client;
   client.connected = [&] {
     client.stream->watch_readable(false);
-    server.sessions.begin()->second->stream().reset_on_close();
+    server.sessions.begin()->second->stream().reset_on_close(true);
     server.sessions.clear();
     loop.set_turn_hook([&] {
       ++turns;

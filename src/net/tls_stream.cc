@@ -335,9 +335,9 @@ CertifiedNames TlsStream::certified_names() const {
   return net::certified_names(*session_);
 }
 
-void TlsStream::reset_on_close() {
-  resets_on_close_ = true;
-  socket_.reset_on_close();
+void TlsStream::reset_on_close(bool on) {
+  resets_on_close_ = on;
+  socket_.reset_on_close(on);
 }
 
 }  // namespace banyan::net

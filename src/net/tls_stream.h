@@ -47,7 +47,8 @@ class TlsStream final : public Stream, private StreamHandler {
   Duration unacknowledged_for() const override { return socket_.unacknowledged_for(); }
   void set_keep_alive(std::chrono::seconds interval) override { socket_.set_keep_alive(interval); }
   void set_no_delay(bool on) override { socket_.set_no_delay(on); }
-  void reset_on_close() override;
+  void reset_on_close(bool on) override;
+  bool was_reset() override { return socket_.was_reset(); }
 
  private:
   enum class State : std::uint8_t { handshaking, connected, failed };

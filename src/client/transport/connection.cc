@@ -28,10 +28,13 @@ Connection::Connection(Loop& loop, const Address& to, ConnectionHandler& handler
       parser_(settings.replies),
       bound_(settings.bound),
       last_progress_(loop.now()),
-      silent_since_(last_progress_) {}
+      silent_since_(last_progress_) {
+  stream_->reset_on_close(true);
+}
 
 Connection::~Connection() {
   if (is_destroyed_ != nullptr) *is_destroyed_ = true;
+  end_stream();
 }
 
 void Connection::send(std::span<const Bytes> words, OnReply on_reply) {
@@ -60,7 +63,7 @@ void Connection::send_raw(Bytes commands, std::size_t replies, RawRequest& reque
 }
 
 std::vector<Connection::Unanswered> Connection::take_unanswered() {
-  if (awaited_ > 0 && stream_ != nullptr) stream_->reset_on_close();
+  has_abandoned_ |= awaited_ > 0;
   std::vector<Unanswered> found;
   for (const Request& request : requests_)
     if (request.raw != nullptr) found.push_back({request.raw, bytes_sent_ >= request.may_run_from});
@@ -224,8 +227,14 @@ bool Connection::deliver(Bytes reply) {
   return stream_ != nullptr;
 }
 
-void Connection::close(const Error& cause) {
+// The reset is the default from the start, because a process that is killed cannot choose.
+void Connection::end_stream() {
+  if (stream_ != nullptr && awaited_ == 0 && !has_abandoned_) stream_->reset_on_close(false);
   stream_.reset();
+}
+
+void Connection::close(const Error& cause) {
+  end_stream();
   handler_.on_closed(cause);
 }
 

@@ -5,7 +5,9 @@
 //              notification that the server sends on its own in RESP3.
 // Invariants   Replies are matched to requests in the order in which the requests were sent. After
 //              on_failed() or on_closed(), nothing more is reported, and unanswered requests stay
-//              unanswered.
+//              unanswered. A connection that ends with unanswered requests is reset, also if the
+//              process is killed. After an ordinary close, the kernel would retransmit the commands
+//              for minutes, and they could overwrite newer writes.
 // Threads      Only the event loop's thread.
 // Failure      on_failed() reports that the connection could not be opened. on_closed() reports
 //              that it has ended, because of the server, the network, or input that is not a valid
@@ -113,8 +115,6 @@ class Connection final : private StreamHandler {
 
   // take_unanswered() returns the unanswered raw requests, in order, of a connection that has ended
   // or will not be used any more. A request that was not sent has not run, and never will.
-  // If replies are outstanding, the connection ends with a reset. After an ordinary close, the
-  // kernel would retransmit the commands for minutes, and they could overwrite newer writes.
   struct Unanswered {
     RawRequest* request;
     bool was_sent;
@@ -139,6 +139,7 @@ class Connection final : private StreamHandler {
   bool deliver(Bytes reply);
   bool deliver_raw(Bytes replies);
   bool skip(Bytes input, std::size_t& next);
+  void end_stream();
   void close(const Error& cause);
 
   Loop& loop_;
@@ -146,6 +147,7 @@ class Connection final : private StreamHandler {
   const std::chrono::seconds keep_alive_;
   std::unique_ptr<Stream> stream_;  // null if the connection has ended
   bool is_connected_ = false;
+  bool has_abandoned_ = false;  // take_unanswered() has removed requests
   resp::ReplyCutter cutter_;
   resp::ReplyParser parser_;
   std::string held_;  // received bytes of incomplete replies

@@ -146,8 +146,21 @@ bool Connection::is_input_over_limit() {
   return true;
 }
 
+// Whether the sender has given up its commands, which may have waited here while this server was
+// frozen or busy. A reset alone does not show that, because a kernel also sends one if its client
+// closes without reading the replies, and that client's writes must run. The reset is deliberate if
+// we have sent nothing, or if the sender reads all replies, as tools and migrating servers do.
+bool Connection::is_abandoned() {
+  const bool has_no_replies = session_.bytes_out == 0 && !session_.uses_tls;
+  const bool reads_replies =
+      session_.is_tool || session_.imports_slots || session_.last_command.starts_with("restore");
+  return (has_no_replies || reads_replies) && stream_->was_reset();
+}
+
 void Connection::run(Bytes input, bool in_pending) {
   CHECK(!blocked_ && !yielding_ && !closing_);
+  if (is_abandoned()) [[unlikely]]
+    return close();
   running_bytes_ = in_pending ? 0 : input.size();
   const dispatch::Dispatcher::Outcome outcome = run_with(worker_.dispatcher(), input, in_pending);
   running_bytes_ = 0;

@@ -137,6 +137,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void send_output();
   std::size_t read(std::span<char> room);
   void log_security_attack();
+  bool is_abandoned();
   void run(Bytes input, bool in_pending);
   dispatch::Dispatcher::Outcome run_with(dispatch::Dispatcher& dispatcher, Bytes input,
                                          bool in_pending);

@@ -37,7 +37,7 @@ class WrappedStream : public Stream, protected StreamHandler {
   Duration unacknowledged_for() const override { return socket_->unacknowledged_for(); }
   void set_keep_alive(std::chrono::seconds interval) override { socket_->set_keep_alive(interval); }
   void set_no_delay(bool on) override { socket_->set_no_delay(on); }
-  void reset_on_close() override { socket_->reset_on_close(); }
+  void reset_on_close(bool on) override { socket_->reset_on_close(on); }
 
  protected:
   void on_readable() override { handler_->on_readable(); }

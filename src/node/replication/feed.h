@@ -67,7 +67,7 @@ class Feed final : private StreamHandler, public RdbTarget {
   void give_up(Bytes reason);  // works like close(), with a warning in the log
   // Closes the connection with a reset, which does not queue behind the data that are unsent.
   void break_off() {
-    stream_->reset_on_close();
+    stream_->reset_on_close(true);
     close("it is stuck");
   }
   // The error reply to its PSYNC.
