@@ -92,7 +92,8 @@ Result<> admit_on_primary(const Policy& policy, const CommandSpec& spec, Flag fl
     return fail(Errc::custom, "NOREPLICAS Not enough good replicas to write.");
   if (policy.replicas_lag && writes)
     return fail(Errc::custom,
-                "NOREPLICAS Not enough good replicas to write: none is within primary-max-lag.");
+                "NOREPLICAS Not enough good replicas to write: none is within primary-max-lag." +
+                    (policy.lag_cause.empty() ? "" : " " + policy.lag_cause));
   return {};
 }
 

@@ -71,6 +71,7 @@ struct Policy {
   std::string aof_error = {};         // why the append-only file cannot be written
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
   bool replicas_lag = false;          // all of them, by more than primary-max-lag
+  std::string lag_cause = {};         // the explanation, if more replicas would not help
   PauseKind pause = PauseKind::none;  // the strictest in force
   Instant paused_since{};
   bool hands_over = false;     // the pause is that of FAILOVER

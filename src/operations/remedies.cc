@@ -61,6 +61,11 @@ Remedy find_replicas(const Scene& scene, const std::string& address, Bytes refus
   const Facts& facts = scene.node(address).facts;
   const auto any = [](const Node&) { return true; };
   if (group != nullptr && lacks_voters(scene, *group)) return replace_primary(scene, *group);
+  if (refusal.contains("REPLICAOF NO ONE"))
+    return scene.platform.send(
+        "Start the servers for which it waits. Only if they are lost for good, give up the writes "
+        "that they may have:",
+        {{address, {"REPLICAOF", "NO", "ONE"}}});
   if (group != nullptr && refusal.contains("primary-max-lag"))
     return scene.platform.set(
         "Start or relieve a replica, or accept that a failover can lose any number of writes.",
@@ -142,6 +147,11 @@ Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal
   }
   if (group != nullptr && lacks_voters(scene, *group)) return replace_primary(scene, *group);
   if (refusal_of(refusal) != Refusal::cluster) return read_log(scene, address);
+  if (refusal.contains("primary-max-lag"))
+    return scene.platform.set(
+        "Start the replica for which it waits. Only if that is lost for good, give up the writes "
+        "that it may have, and set the bound again when the shard has a new replica.",
+        {address}, {"primary-max-lag", "0"});
   return {"It serves again when each shard has a primary, and it reaches most of them."};
 }
 

@@ -24,8 +24,14 @@ def wait_writable(node: Node, key: str = "k") -> None:
     wait_until(lambda: is_taken(node, "SET", key, "v"), "the primary takes writes", 30)
 
 
-def wait_refusing(node: Node) -> None:
-    wait_until(lambda: node.error_of("INCR", "n") == REFUSAL, "writes are refused", 30)
+def wait_refusing(node: Node, cause: str = "") -> None:
+    wait_until(lambda: node.error_of("INCR", "n").startswith(REFUSAL + cause),
+               "writes are refused", 30)
+
+
+def doctor_of(node: Node) -> str:
+    return subprocess.run([server_path().with_name("banyan"), "doctor", node.address],
+                          capture_output=True, text=True, timeout=60).stdout
 
 
 def test_only_a_bound_that_can_be_kept_is_accepted(nodes: Nodes):
@@ -162,6 +168,77 @@ def test_a_primary_that_restarts_below_the_floor_waits_for_the_absent_replica(no
 test_a_primary_that_restarts_below_the_floor_waits_for_the_absent_replica.limit_s = 120
 
 
+def lose_replica_and_restart(group: Group, *also: Node) -> None:
+    """The primary returns with an older snapshot, and one of its replicas does not return."""
+    primary, lost, _ = group.data
+    for sentinel in group.sentinels:
+        sentinel.call("SENTINEL", "SET", "g", "down-after-milliseconds", 60_000)
+    wait_until(lambda: any(str(lost.port) in each.read_text(errors="replace")
+                           for each in primary.folder.glob("*members*")), "it knows its members")
+    primary.call("SAVE")
+    wait_writable(primary, "unsaved")
+    wait_for_floor_of_sentinels(group)
+    for node in (*group.data, *also):
+        node.kill()
+    for sentinel in also:
+        sentinel.start("--sentinel")
+    primary.start()
+    group.data[2].start()
+
+
+def test_a_primary_that_waits_for_a_lost_replica_names_it_and_a_remedy_that_works(nodes: Nodes):
+    group = Group(nodes, **{"primary-max-lag": 1000, "repl-diskless-sync-delay": 0})
+    primary, lost, _ = group.data
+    lose_replica_and_restart(group)
+    wait_until(lambda: primary.info("replication").get("primary_waits_for_members") == lost.address,
+               "INFO names the replica", SWITCH)
+    wait_refusing(primary, " This primary has lost more writes in its restart")
+    wait = f"It accepts no writes until {lost.address} has connected"
+    assert wait in primary.error_of("SET", "k", "v") and wait in primary.log()
+    said = " ".join(doctor_of(group.sentinels[0]).split())
+    assert wait in said and f"-p {primary.port} REPLICAOF NO ONE" in said, said
+    primary.call("REPLICAOF", "NO", "ONE")
+    wait_writable(primary)
+    assert "primary_waits_for_members" not in primary.info("replication")
+
+
+def test_a_primary_that_restarts_with_its_sentinels_waits_for_an_absent_replica(nodes: Nodes):
+    group = Group(nodes, **{"primary-max-lag": 1000, "repl-diskless-sync-delay": 0})
+    primary, absent, _ = group.data
+    lose_replica_and_restart(group, *group.sentinels)
+    wait_refusing(primary, " This primary may have lost more writes")
+    absent.start()
+    wait_writable(primary)
+
+
+def test_a_sentinel_that_has_restarted_does_not_vouch_for_an_old_floor(nodes: Nodes):
+    group = Group(nodes, down_ms=3000, **{"primary-max-lag": 1000, "primary-lease": 0})
+    primary, best, slow = group.data
+    gone, restarted, outdated = group.sentinels
+    wait_for_floor_of_sentinels(group)
+    outdated.call("SENTINEL", "SET", "g", "rename-command", "LEASE", "ECHO")  # it hears no floors
+    leave_behind(primary, slow, "old")
+    written = primary.offset()
+    wait_until(lambda: floor_of(primary.call("LEASE", "FLOOR")) >= written, "the floor rises", 30)
+    best.pause()
+    for node in (gone, restarted, primary):
+        node.kill()
+    restarted.start("--sentinel")
+    slow.resume()
+    wait_until(lambda: f"{best.address} may have more writes" in restarted.log() + outdated.log(),
+               "a Sentinel gives its reason", SWITCH)
+    assert slow.call("ROLE")[0] == b"slave"
+    best.resume()
+    wait_until(lambda: group.named(1) == group.addresses[1], "the best one is promoted", SWITCH)
+    assert best.call("GET", "old") == b"v"
+
+
+for each_test in (test_a_primary_that_waits_for_a_lost_replica_names_it_and_a_remedy_that_works,
+                  test_a_primary_that_restarts_with_its_sentinels_waits_for_an_absent_replica,
+                  test_a_sentinel_that_has_restarted_does_not_vouch_for_an_old_floor):
+    each_test.limit_s = 120
+
+
 def test_sentinels_promote_a_replica_outside_the_bound_only_when_forced(nodes: Nodes):
     group = Group(nodes, **{"primary-max-lag": 1000, "primary-lease": 0})
     primary, best, slow = group.data
@@ -210,3 +287,43 @@ def test_a_cluster_waits_for_the_replica_that_is_within_the_bound(nodes: Nodes):
 
 
 test_a_cluster_waits_for_the_replica_that_is_within_the_bound.limit_s = 120
+
+
+def test_a_voter_that_has_restarted_votes_only_for_the_replica_with_the_most_data(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 3, 4, primary_max_lag=1000,
+                                       cluster_node_timeout=2000, save="",
+                                       cluster_allow_replica_migration="no")
+    primary, voter, absent, other = primaries[0], primaries[1], replicas[0], replicas[3]
+    replicas[1].kill()  # which would replace the voter
+    voter.call("CLUSTER", "SAVECONFIG")
+    absent.pause()
+    primary.kill()
+    voter.kill()
+    voter.start()
+    wait_until(lambda: "does not know which of them primary-max-lag protects" in voter.log(),
+               "the voter gives its reason", SWITCH)
+    assert other.call("ROLE")[0] == b"slave"
+    absent.resume()
+    wait_until(lambda: b"master" in (absent.call("ROLE")[0], other.call("ROLE")[0]),
+               "one of them takes over", SWITCH)
+
+
+def test_a_primary_of_a_cluster_that_waits_for_a_lost_replica_names_a_remedy(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 3, 3, primary_max_lag=1000, save="",
+                                       cluster_node_timeout=2000)
+    primary = primaries[0]
+    key = next(key for key in map(str, range(100)) if slot_of(key) < 5000)
+    wait_writable(primary, key)
+    for node in (replicas[0], primary):
+        node.kill()
+    primary.start()
+    wait_until(lambda: "set primary-max-lag to 0 on this node" in primary.log(),
+               "it gives its reason", SWITCH)
+    said = " ".join(doctor_of(primary).split())
+    assert "waits for its replica" in said and "CONFIG SET primary-max-lag 0" in said, said
+    primary.call("CONFIG", "SET", "primary-max-lag", 0)
+    wait_until(lambda: primary.error_of("SET", key, "v").startswith("no "), "it serves", SWITCH)
+
+
+test_a_voter_that_has_restarted_votes_only_for_the_replica_with_the_most_data.limit_s = 120
+test_a_primary_of_a_cluster_that_waits_for_a_lost_replica_names_a_remedy.limit_s = 120

@@ -54,8 +54,11 @@ class LagScenario {
 
   Result<> play();
   Result<> write_calmly();
+  void hinder_replicas(Duration length);
   void hinder(NodeId replica, Duration length);
   void fail_primary();
+  Result<> fail_machines();
+  void restart_soon(NodeId node, Duration pause_max);
   std::optional<NodeId> best_replica();
   void isolate(const std::set<NodeId>& side);
   Result<> watch(Duration length);
@@ -70,7 +73,10 @@ class LagScenario {
   Client writer_;
   std::vector<Write> writes_;  // by the number in their keys
   bool is_writing_ = true, awaits_reply_ = false, has_restarted_ = false;
+  std::optional<Instant> isolated_at_;  // the primary; no arbiter has heard from it since
   std::set<NodeId> successors_;
+  // Unless this is empty, the arbiters in it have heard the last floor, and the others have not.
+  std::vector<NodeId> witnesses_;
   LagReport report_;
 };
 
@@ -80,9 +86,7 @@ Result<> LagScenario::play() {
   TRY_DO(write_calmly());
   Rng& rng = world_.rng();
   const Duration trouble = 1s + draw_up_to(rng, 6s);
-  for (const NodeId server : group_.servers())
-    if (server != primary_ && rng.chance(0.6))
-      world_.after(draw_up_to(rng, trouble / 2), [=, this] { hinder(server, trouble); });
+  hinder_replicas(trouble);
   const Duration until_saved = draw_up_to(rng, trouble);
   TRY_DO(watch(until_saved));
   if (rng.chance(0.5)) (void)group_.call(primary_, {"SAVE"});
@@ -90,15 +94,41 @@ Result<> LagScenario::play() {
   if (const resp::Value read = group_.call(primary_, {"GET", "first"});
       read.text != "1" && group_.setup().mode != Mode::cluster)  // which may fence its primary
     return fail("The primary does not answer a read: " + read.text);
-  const std::optional<NodeId> best = best_replica();
-  fail_primary();
-  const bool is_absent = best && rng.chance(0.6);
-  if (is_absent) isolate({*best});
-  TRY_DO(watch(kAbsence));
+  TRY_DO(fail_machines());
   if (has_restarted_ && group_.call(primary_, {"SET", "again", "1"}).text == "OK")
     TRY_DO(check_loss(primary_));
-  report_.has_waited = is_absent && successors_.empty() && group_.servers().size() == 3;
   return recover();
+}
+
+// One arbiter may restart at the same time. If only a bare majority has heard the last floor, it is
+// one of those, and the other may be out of reach.
+Result<> LagScenario::fail_machines() {
+  Rng& rng = world_.rng();
+  const std::optional<NodeId> best = best_replica();
+  if (!witnesses_.empty()) world_.network().heal();
+  fail_primary();
+  if (!witnesses_.empty()) {
+    restart_soon(witnesses_[0], 300ms);
+    if (rng.chance(0.8)) isolate({witnesses_[1]});
+  } else if (rng.chance(0.2)) {
+    restart_soon(group_.arbiters()[rng.below(3)], 300ms);
+  }
+  const bool is_absent = best && rng.chance(0.6);
+  if (is_absent && isolated_at_ && rng.chance(0.5)) {
+    restart_soon(*best, 1s);  // only the primary has its writes now
+  } else if (is_absent) {
+    isolate({*best});
+  }
+  TRY_DO(watch(kAbsence));
+  report_.has_waited = is_absent && successors_.empty() && group_.servers().size() == 3;
+  if (!witnesses_.empty() && !is_absent && !has_restarted_ && successors_.empty())
+    return fail("The restart of one arbiter prevents the failover, although all replicas answer.");
+  return {};
+}
+
+void LagScenario::restart_soon(NodeId node, Duration pause_max) {
+  world_.crash(node, CrashKind::kill);
+  world_.after(draw_up_to(world_.rng(), pause_max), [=, this] { world_.restart(node); });
 }
 
 Result<> LagScenario::write_calmly() {
@@ -110,6 +140,22 @@ Result<> LagScenario::write_calmly() {
   if (report_.refused > 0 || bound.time_delayed() != delayed)
     return fail("Writes wait although the replicas keep up.");
   return {};
+}
+
+void LagScenario::hinder_replicas(Duration length) {
+  Rng& rng = world_.rng();
+  if (group_.servers().size() == 3 && rng.chance(0.5)) {
+    std::vector<NodeId> arbiters = group_.arbiters();
+    std::ranges::rotate(arbiters,
+                        arbiters.begin() + static_cast<std::ptrdiff_t>(rng.below(arbiters.size())));
+    witnesses_ = {arbiters[0], arbiters[1]};
+    std::set<NodeId> behind(arbiters.begin() + 2, arbiters.end());
+    behind.insert(group_.servers()[2]);
+    return world_.network().partition({primary_}, behind);
+  }
+  for (const NodeId server : group_.servers())
+    if (server != primary_ && rng.chance(0.6))
+      world_.after(draw_up_to(rng, length / 2), [=, this] { hinder(server, length); });
 }
 
 void LagScenario::hinder(NodeId replica, Duration length) {
@@ -134,6 +180,7 @@ void LagScenario::hinder(NodeId replica, Duration length) {
 void LagScenario::fail_primary() {
   switch (world_.rng().below(4)) {
     case 0:
+      isolated_at_ = world_.now();
       return isolate({primary_});
     case 1:
       return world_.crash(primary_, CrashKind::power_cut);
@@ -143,8 +190,7 @@ void LagScenario::fail_primary() {
       // What it takes after its restart is no part of the history that is checked.
       is_writing_ = false;
       has_restarted_ = true;
-      world_.crash(primary_, CrashKind::kill);
-      world_.after(draw_up_to(world_.rng(), 500ms), [this] { world_.restart(primary_); });
+      restart_soon(primary_, 500ms);
   }
 }
 
@@ -208,7 +254,7 @@ Result<> LagScenario::check_loss(NodeId server) {
     if (!each.acknowledged || kept.contains(static_cast<std::int64_t>(number))) continue;
     ++report_.lost;
     if (!first_lost) first_lost = each.acknowledged;
-    last_sent = each.sent;
+    last_sent = std::min(each.sent, isolated_at_.value_or(each.sent));
   }
   if (first_lost && last_sent - *first_lost > group_.setup().bound)
     return fail(fmt::format("The primary {} has lost the writes of {} ms; the bound is {} ms.",

@@ -1,11 +1,13 @@
 // The world "lag": a group with primary-max-lag loses its primary while its replicas lag.
 //
 // Goal     No automatic failover loses a write that was acknowledged more than the bound before the
-//          last acknowledged write. While the replicas keep up, no write waits or is refused. Reads
-//          always go on, and the group takes writes again when its servers are back.
+//          last acknowledged write, or before the primary was cut off. While the replicas keep up,
+//          no write waits or is refused. Reads always go on, and the group takes writes again when
+//          its servers are back.
 // Method   A client writes to the primary. Links to the replicas become slow, or are cut, alone or
 //          together with an arbiter. Then the primary is killed, loses power, is cut off or
-//          restarts empty, and the best replica may be out of reach for a while too.
+//          restarts empty. The best replica may be out of reach for a while too, or restart, and so
+//          may the arbiters that have heard the last floor.
 // Threads  None.
 #pragma once
 

@@ -44,12 +44,27 @@ void BoundedLag::look() {
   const Instant now = node_.main_worker().loop().precise_now();
   std::vector<LogLine> lines;
   core_.look({.log_end = node_.log().next().bytes(), .confirmed = best_confirmed()}, now, lines);
+  if (guardian_.may_be_below_floor()) lines.clear();  // their advice would not help
   for (const LogLine& line : lines) node_.logger().write(line);
+  explain_absence();
   if (core_.wants_ack() && !node_.pause().stills_log()) {
     node_.acknowledgements().request_now();
     core_.on_ack_requested(static_cast<std::int64_t>(Acknowledgements::kRequest.size()));
   }
   publish();
+}
+
+void BoundedLag::explain_absence() {
+  dispatch::Policy& policy = node_.policy();
+  const bool refuses = core_.state() == State::refusing;
+  std::string cause = refuses ? guardian_.describe_absence() : "";
+  if (cause == policy.lag_cause) return;
+  if (!cause.empty()) node_.logger().warning("{}", cause);
+  if (cause.empty() && refuses)
+    node_.logger().warning(
+        "This primary no longer waits for its former replicas. It refuses writes until any replica "
+        "is within primary-max-lag, so start or add one.");
+  node_.main_worker().alone([&] { policy.lag_cause = std::move(cause); });
 }
 
 void BoundedLag::tick() {
@@ -60,7 +75,7 @@ void BoundedLag::tick() {
 
 std::optional<std::int64_t> BoundedLag::best_confirmed() const {
   std::optional<std::int64_t> best;
-  if (guardian_.is_below_floor()) return best;
+  if (guardian_.may_be_below_floor()) return best;
   for (const auto& [id, feed] : replicas_.all())
     if (feed->core().could_lead()) best = std::max(best.value_or(0), feed->core().acked());
   return best;
@@ -83,7 +98,7 @@ void BoundedLag::publish() {
   }
   if (has_news) retry_paused_clients(node_);
   // After a restart, Sentinels must keep the former floor until this node has been checked by it.
-  const bool may_lack = lease_.is_in_doubt() || guardian_.is_below_floor();
+  const bool may_lack = lease_.is_in_doubt() || guardian_.may_be_below_floor();
   const std::optional<std::int64_t> offset = may_lack && !floor_ ? std::nullopt : core_.floor();
   const std::scoped_lock lock(mutex_);
   if (!offset) floor_.reset();
@@ -132,6 +147,8 @@ std::string BoundedLag::info() const {
   if (setting() == Duration{}) return "";
   std::string lines = fmt::format("primary_max_lag_ms:{}\r\n", setting() / 1ms);
   if (core_.state() == State::off) return lines;
+  if (guardian_.may_be_below_floor())
+    lines += fmt::format("primary_waits_for_members:{}\r\n", guardian_.absent_members());
   return lines + fmt::format(
                      "primary_max_lag_state:{}\r\nprimary_max_lag_delayed_ms:{}\r\n"
                      "primary_max_lag_refused_ms:{}\r\n",

@@ -47,6 +47,7 @@ class BoundedLag {
 
   Duration setting() const;
   std::optional<std::int64_t> best_confirmed() const;
+  void explain_absence();
   void publish();
   void replace_stuck_links();
 

@@ -19,6 +19,8 @@ void Guardian::on_loaded(const Restored& restored) {
   may_hide_group_ = restored.may_hide_group;
   origin_ = restored.origin;
   lacks_history_ = !restored.position;
+  has_kept_all_ = restored.is_from_aof && origin_ == Restored::Origin::saved &&
+                  settings.persistence.fsync == config::FsyncPolicy::always;
   // Any voter may stand for election, so its configured role does not matter.
   const bool is_backup = origin_ == Restored::Origin::backup;
   if (is_backup && !settings.replication.voters.empty() && settings.replication.needs_quorum() &&
@@ -50,6 +52,7 @@ void Guardian::start(bool is_primary) {
   if (has_group) core_.on_watched(now());
   // A cluster has its own way to wait for the replicas.
   const bool may_be_behind = is_primary && !is_restored_ && !node_.settings().cluster.enabled;
+  if (may_be_behind) absent_ = stored_.membership().members();
   if (is_primary) lease_.restart(may_be_behind && has_group);
   if (may_be_behind && may_hide_group_ && !lease_.is_in_doubt()) hold_writes();
   tick();
@@ -159,21 +162,41 @@ void Guardian::hear_of_floor(const quorum::Position& floor) {
   has_lacked_floor_ = true;
   absent_ = stored_.membership().members();
   await_absent();
+}
+
+void Guardian::hear_of_forgotten_floor(const std::string& sentinel) {
+  constexpr std::size_t kForgetfulMax = 1000;  // limits what clients can make us remember
+  if (absent_.empty() || has_kept_all_ || forgetful_.size() == kForgetfulMax) return;
+  forgetful_.insert(sentinel);
+  await_absent();
+}
+
+std::string Guardian::absent_members() const {
+  if (!may_be_below_floor()) return "";
   std::vector<std::string> names;
   std::ranges::transform(absent_, std::back_inserter(names), replication::host_and_port);
-  if (!names.empty())
-    node_.logger().warning(
-        "This primary has lost more writes in its restart than primary-max-lag allows. It accepts "
-        "no writes until {} has connected, which may have them. To give them up, send this server "
-        "REPLICAOF NO ONE.",
-        fmt::join(names, " and "));
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
+std::string Guardian::describe_absence() const {
+  if (!may_be_below_floor()) return "";
+  return fmt::format(
+      "This primary {} more writes in its restart than primary-max-lag allows{}. It accepts no "
+      "writes until {} has connected, which may have them. A new replica does not end the wait. To "
+      "give those writes up, send this server REPLICAOF NO ONE.",
+      has_lacked_floor_ ? "has lost" : "may have lost",
+      has_lacked_floor_ ? "" : ", and its Sentinels cannot tell because they have restarted too",
+      absent_members());
 }
 
 // A member that has more makes this primary step down when it connects.
 void Guardian::await_absent() {
   if (absent_.empty()) return;
   if (!has_only_restarted()) return absent_.clear();
-  core_.on_given_way(now());
+  // Once this primary has passed the check and has a replica, a new floor replaces the former one.
+  if (!doubts_floor_ && !lease_.is_in_doubt() && !replicas_.all().empty()) forgetful_.clear();
+  doubts_floor_ = !forgetful_.empty() && !lease_.has_witnesses_besides(forgetful_);
+  if (may_be_below_floor()) core_.on_given_way(now());
   for (const auto& [id, feed] : replicas_.all())
     if (feed->core().state() == replication::ReplicaFeed::State::online)
       std::erase(absent_,

@@ -5,6 +5,8 @@
 // Threads   The main worker's. INFO reads alone.
 #pragma once
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "node/log/restored.h"
@@ -46,6 +48,8 @@ class Guardian {
   void hear_of_loading(const replication::Address& member);
   // A Sentinel reports the lag floor that it has from before this primary's restart.
   void hear_of_floor(const quorum::Position& floor);
+  // A Sentinel reports that it does not know that floor, because it has restarted too.
+  void hear_of_forgotten_floor(const std::string& sentinel);
   // This node has become a replica of that primary.
   void on_follow(const replication::Address& primary);
 
@@ -53,8 +57,14 @@ class Guardian {
   bool is_restored() const { return is_restored_; }
   // The loading members for which this primary waits, as in MemberSurvey::loading().
   const std::string& awaited() const { return awaited_; }
-  // Whether this primary has restarted below that floor, and some member may still have reached it.
-  bool is_below_floor() const { return !absent_.empty(); }
+  // Whether this primary has restarted below its former floor, or too few Sentinels know that floor
+  // to tell, and an absent member may still have reached it.
+  bool may_be_below_floor() const {
+    return !absent_.empty() && (has_lacked_floor_ || doubts_floor_);
+  }
+  // These two are empty unless that is so. The second explains the wait and its remedy.
+  std::string absent_members() const;
+  std::string describe_absence() const;
   quorum::Tenure tenure() const;  // alone on the node
   // The replicas for which this primary has stepped down. No replica in the list has all the writes
   // of an earlier one and more.
@@ -81,8 +91,10 @@ class Guardian {
   StoredMembers stored_;
   MemberSurvey survey_;
   std::string awaited_;
-  std::vector<replication::Address> absent_;  // see is_below_floor()
-  bool has_lacked_floor_ = false;
+  std::vector<replication::Address> absent_;  // the members that have not connected since the start
+  std::set<std::string> forgetful_;           // the Sentinels that do not know the floor
+  bool has_lacked_floor_ = false, doubts_floor_ = false;
+  bool has_kept_all_ = false;  // its files had every write that it has acknowledged
   bool was_watched_ = false, may_hide_group_ = false;  // according to the loaded files
   Restored::Origin origin_ = Restored::Origin::saved;
   bool has_started_ = false, is_restored_ = false, was_copied_ = false;

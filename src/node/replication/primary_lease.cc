@@ -34,6 +34,11 @@ PrimaryLease::Answer PrimaryLease::hear(const std::string& sentinel, std::size_t
   return {now, leadership_.binds()};
 }
 
+bool PrimaryLease::has_witnesses_besides(const std::set<std::string>& excluded) {
+  const std::scoped_lock lock(mutex_);
+  return leadership_.has_witnesses_besides(excluded);
+}
+
 void PrimaryLease::publish_lease() {
   node_.policy().lease.set(leadership_.is_on() ? leadership_.until()
                                                : dispatch::WriteLease::kForEver);

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "node/node.h"
@@ -41,6 +42,8 @@ class PrimaryLease {
   bool has_sentinel() const;
   // Whether this primary is unsure of its role, so that no replica may copy its data.
   bool is_in_doubt() const { return node_.policy().standing != dispatch::Standing::leads; }
+  // Whether the Sentinels that have sent LEASE, apart from these, include one of every majority.
+  bool has_witnesses_besides(const std::set<std::string>& excluded);
   void tick();
 
   const replication::Leadership& leadership() const { return leadership_; }

@@ -198,6 +198,18 @@ Result<> hear_of_floor(Call& call) {
   return {};
 }
 
+Result<> hear_of_forgotten_floor(Call& call) {
+  if (call.arg(2).size() != replication::kReplidSize) return fail("invalid id of a Sentinel");
+  Node& node = node_of(call);
+  node.env().main_loop().post([&node, sentinel = std::string(call.arg(2))] {
+    const Worker::Inside inside(node.main_worker());
+    node.replication().guardian().hear_of_forgotten_floor(sentinel);
+    node.replication().bounded_lag().look();
+  });
+  call.reply.ok();
+  return {};
+}
+
 Result<> hear_of_loading(Call& call) {
   const std::int64_t port = parse_int(call.arg(3)).value_or(0);
   if (port <= 0 || port > 65535) return fail("invalid port");
@@ -216,6 +228,7 @@ Result<> lease(Call& call) {
   if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
   if (call.size() == 2 && call.is(1, "floor")) return tell_floor(call);
   if (call.size() == 3 && call.is(1, "floor")) return hear_of_floor(call);
+  if (call.size() == 3 && call.is(1, "forgot")) return hear_of_forgotten_floor(call);
   if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
   if (call.is(1, "loading")) return hear_of_loading(call);
   const auto voters = parse_int(call.arg(2)), stamp = parse_int(call.arg(3));
@@ -375,7 +388,7 @@ constexpr CommandSpec kTable[] = {
      .group = Group::server,
      .arity = at_least(2),
      .flags = kAdmin | Flag::stale | Flag::no_multi,
-     .syntax = "sentinel-id voters stamp | PEER | FLOOR [position] | LOADING host port",
+     .syntax = "sentinel-id voters stamp | PEER | FLOOR [position] | FORGOT id | LOADING host port",
      .run = lease},
     {.name = "psync",
      .summary =

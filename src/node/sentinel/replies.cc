@@ -85,6 +85,7 @@ void add_primary_fields(Fields& fields, const sentinel::Group& group) {
   fields.add("parallel-syncs", settings.parallel_syncs);
   if (const quorum::Position* const floor = sentinel::known_floor(group))
     fields.add("lag-floor", Bytes(floor->text()));
+  if (group.has_forgotten_floor) fields.add("lag-floor-unknown", 1);
   fields.add_if("notification-script", settings.notification_script);
   fields.add_if("client-reconfig-script", settings.client_reconfig_script);
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "protocols/cluster/handover.h"
+#include "protocols/cluster/lag_floor.h"
 #include "protocols/cluster/links.h"
 
 namespace banyan::cluster {
@@ -30,8 +31,15 @@ bool is_coming(const Node& node, const State& state, Instant now) {
 
 // Only this replica may still have the writes that primary-max-lag has promised to keep.
 bool is_missed(const Node& node, const State& state) {
-  return state.is_below_own_floor && state.data.lag && node.primary == state.id &&
-         !node.has(kNoFailover) && node.answered_at == Instant{};
+  return state.data.lag && node.primary == state.id && !node.has(kNoFailover) &&
+         node.answered_at == Instant{} && (state.is_below_own_floor || doubts_own_floor(state));
+}
+
+std::string describe_missed(const Node& replica, const State& state) {
+  return fmt::format(
+      "This primary {} more writes in its restart than primary-max-lag allows, and waits for its "
+      "replica {}, which may have them. To give them up, set primary-max-lag to 0 on this node.",
+      state.is_below_own_floor ? "has lost" : "may have lost", replica.label());
 }
 
 bool may_have_more(const Node& node, const State& state, Instant now) {
@@ -86,16 +94,15 @@ const Node* find_better_replica(const State& state) {
 
 void await_missed(Step& step) {
   State& state = step.state;
+  // At first the voters have not had time to tell the floor, which is no reason for a warning.
+  if (!state.is_below_own_floor && state.comeback_until - step.real > kComebackMax - kOffsetsKnown)
+    return;
   for (auto& [id, node] : state.nodes) {
     if (step.real >= state.comeback_until || !is_missed(node, state)) continue;
     state.comeback_until = step.real + kComebackMax;
     if (step.real < node.load_logged_until) continue;
     node.load_logged_until = step.real + kComplaintPause;
-    step.log(Level::warning,
-             fmt::format("This primary has lost more writes in its restart than primary-max-lag "
-                         "allows, and waits for its replica {}, which may have them. To give them "
-                         "up, set primary-max-lag to 0 on this node.",
-                         node.label()));
+    step.log(Level::warning, describe_missed(node, state));
   }
 }
 
@@ -159,7 +166,10 @@ std::string describe_wait(const State& state, Instant now) {
   const Node* awaited = nullptr;
   for (const auto& [id, node] : state.nodes)
     if (awaited ? is_coming(node, state, now) : may_have_more(node, state, now)) awaited = &node;
-  return awaited ? describe_wait_for(*awaited) : "";
+  if (!awaited) return "";
+  return is_missed(*awaited, state) && !is_coming(*awaited, state, now)
+             ? describe_missed(*awaited, state)
+             : describe_wait_for(*awaited);
 }
 
 void run_comeback(Step& step) {

@@ -217,6 +217,7 @@ void request_vote(const Node& node, Step& step) {
   Message request = step.message(MessageType::vote_request);
   request.header.current_epoch = election.epoch;  // ours may have grown since
   if (step.state.handover.can_start) request.header.message_flags |= kForced;
+  if (may_lag(step.state)) request.header.message_flags |= kMayLag;
   request.header.marks.is_deputy = election.asked_early_at.has_value();
   request.header.marks.inherits = step.state.handover.is_inheritance;
   step.send(node, std::move(request));

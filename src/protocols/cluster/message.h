@@ -44,6 +44,8 @@ enum MessageFlag : std::uint8_t {
   kNotWanted = 8,   // the sender refuses these slots, which it was told it owns
   kSucceeded = 16,  // the owner followed the receiver, and took its place in that epoch
   kForgotten = 32,  // the receiver had these slots in that epoch, and has restarted without some
+  kMayLag =
+      64,  // in a Banyan server's vote request: only who knows the floor may vote (lag_floor.h)
 };
 
 // What a Banyan server tells another one in PING and PONG. Other servers neither set nor read them.

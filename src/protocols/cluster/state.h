@@ -133,6 +133,8 @@ struct Node {
   // Of a primary: see lag_floor.h.
   std::optional<quorum::Position> floor{};  // at offset 0 if it has no bound; nullopt: not told yet
   std::optional<Instant> behind_since{};    // when it first told us that it is behind
+  std::optional<bool> has_bound{};          // nullopt: not told yet
+  bool knows_our_floor = false;             // it has told us so since our start
 
   // See fence.h.
   std::optional<Instant> deputy_until{};  // it is our deputy, and its term ends then

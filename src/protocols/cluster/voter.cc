@@ -44,6 +44,11 @@ const char* refusal(const Node& candidate, const Header& header, Step& step) {
   if (is_automatic && is_below_floor(header.offset, *primary, state))
     return "it lacks more writes than primary-max-lag allows. If the other nodes of its shard are "
            "permanently lost, send it CLUSTER FAILOVER FORCE, which gives up those writes";
+  if (is_automatic && (header.message_flags & kMayLag) != 0 && !knows_floor(*primary, state))
+    return "another node of its shard may have more writes, and this node has restarted and does "
+           "not know which of them primary-max-lag protects. Start the other nodes of that shard. "
+           "If they are permanently lost, send it CLUSTER FAILOVER FORCE, which gives up those "
+           "writes";
   if (!primary->voted_for.is_none() && primary->voted_for != candidate.id &&
       step.now - primary->voted_at < kRevote)
     return "this node has just voted for another replica of the same primary";

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "protocols/quorum/lag_floor.h"
 
 namespace banyan::replication {
 
@@ -82,6 +83,15 @@ void Leadership::extend() {
   std::ranges::sort(stamps, std::greater());
   const Instant common = stamps[majority - 1];
   if (common != Instant{}) until_ = std::max(until_, common + length_ - length_ / kClockError);
+}
+
+bool Leadership::has_witnesses_besides(const std::set<std::string>& excluded) const {
+  std::size_t voters = 1, witnesses = 0;
+  for (const auto& [sentinel, heard] : heard_) {
+    voters = std::max(voters, heard.voters);
+    if (!excluded.contains(sentinel)) ++witnesses;
+  }
+  return witnesses >= quorum::witnesses_needed(voters);
 }
 
 void Leadership::step_down(Instant now) {

@@ -22,6 +22,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,9 @@ class Leadership {
   void await_member(Instant now) { awaits_until_ = now + kAskMin; }
   void step_down(Instant now);
   void tick(Instant now, std::vector<LogLine>& out);
+
+  // Whether the Sentinels that we have heard, apart from these, include one of every majority.
+  bool has_witnesses_besides(const std::set<std::string>& excluded) const;
 
   State state() const { return state_; }
   bool is_on() const { return is_primary_ && length_ > Duration{}; }  // it needs leases

@@ -50,6 +50,8 @@ static_assert(kAttemptPause > kTurnedFor, "the old primary can get a lease betwe
 
 void enter(Group& group, State state, Step& step) {
   DCHECK(may_enter(group.failover.state, state));
+  if (group.failover.state == State::wait_promotion && state != State::reconfigure_replicas)
+    withdraw_order(group, step);
   group.failover.state = state;
   group.failover.since = step.now;
 }
@@ -82,11 +84,6 @@ bool keeps_its_primary(Group& group, Step& step) {
   return true;
 }
 
-// Whether it has taken a write meanwhile, or by which names it knows its replicas.
-bool needs_word_of_primary(const Group& group) {
-  return group.primary.has_lost_writes || group.failover.order.is_coordinated;
-}
-
 void ask_info_of_members(Group& group, Step& step) {
   for (Peer& replica : group.replicas)
     if (replica.commands.is_up() && !replica.commands.is_overloaded())
@@ -116,13 +113,7 @@ void wait_for_votes(Group& group, Step& step) {
 
 void select(Group& group, Step& step) {
   if (tries_handover(group) && awaits_sign_of_life(group, step)) return;
-  const bool is_stale = std::ranges::any_of(group.replicas, [&](const Peer& replica) {
-    return replica.commands.is_up() && !replica.is_down() &&
-           replica.info_at < group.failover.started;
-  });
-  const bool awaits_primary =
-      needs_word_of_primary(group) && group.primary.info_at < group.failover.started;
-  if ((is_stale || awaits_primary) && step.now - group.failover.since < kFreshInfoWait) return;
+  if (awaits_answers(group) && step.now - group.failover.since < kFreshInfoWait) return;
   const Peer* chosen = select_replica(group, step);
   if (!chosen) {
     group.failover.lacked_replica = true;

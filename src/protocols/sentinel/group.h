@@ -115,8 +115,10 @@ struct Peer {
   // The hellos that arrive together, over all servers, are one *round*.
   AwakeInstant round_at{}, previous_round_at{};
   std::optional<AwakeInstant> asked_at{};
-  quorum::Vote vote{};      // as they said it
-  bool has_turned = false;  // against the primary, with this vote
+  quorum::Vote vote{};                          // as they said it
+  bool has_turned = false;                      // against the primary, with this vote
+  std::optional<AwakeInstant> floor_told_at{};  // its last answer about the floor: see lag_floor.h
+  bool has_forgotten_floor = false;             // according to that answer
 };
 
 // Our promises to a primary that needs leases (lease.h).
@@ -216,6 +218,7 @@ struct Group {
   Lease lease{};
   std::vector<quorum::Position> floors{};  // see lag_floor.h; one for each replication id
   AwakeInstant floors_at{};                // when they last changed
+  bool has_forgotten_floor = true;         // the primary has told us none since our start
   // The last primary, if it could not be reached when it was replaced: it may still accept writes.
   PeerId unaware = 0;
   std::optional<AwakeInstant> given_back_at{};  // the last attempt to give the role back

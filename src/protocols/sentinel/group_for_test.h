@@ -33,6 +33,7 @@ struct GroupForTest : testing::Test {
     bool says_down = true;
     bool votes_for_us = true;
     std::string run_id{};  // empty: it is too old to tell
+    bool has_forgotten_floor = false;
   };
 
   static std::string id(char c) { return std::string(40, c); }
@@ -250,6 +251,11 @@ struct GroupForTest : testing::Test {
   static resp::Value opinion(const Other& other, const std::vector<std::string>& words) {
     using Kind = resp::Value::Kind;
     if (words[1] == "MYID") return resp::Value::of_text(Kind::bulk, other.run_id);
+    if (words[1] == "MASTER") {
+      const Bytes field = other.has_forgotten_floor ? "lag-floor-unknown" : "name";
+      return resp::Value::of_items(Kind::array, {resp::Value::of_text(Kind::bulk, field),
+                                                 resp::Value::of_text(Kind::bulk, "1")});
+    }
     const bool votes = other.votes_for_us && words[5] != "*";
     return resp::Value::of_items(
         Kind::array, {resp::Value::of_integer(other.says_down),

@@ -390,6 +390,14 @@ void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step
   send("EXEC", {});
 }
 
+void withdraw_order(Group& group, Step& step) {
+  Peer* const chosen = group.find(group.failover.promoted);
+  if (!chosen || group.failover.order.is_coordinated || !chosen->commands.is_up()) return;
+  const auto owed = chosen->commands.owed_since();
+  if (owed && chosen->is_down() && step.now - *owed > group.settings.down_after / 2)
+    chosen->commands.drop(step.now, step.out);
+}
+
 void disconnect_clients(const Group& group, Peer& peer, Step& step) {
   for (const char* type : {"normal", "pubsub"})
     peer.commands.send(CommandLink::Request::other,

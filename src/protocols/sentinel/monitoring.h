@@ -32,5 +32,8 @@ void ask_info(const Group& group, Peer& peer, Step& step);
 void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step& step);
 void disconnect_clients(const Group& group, Peer& peer, Step& step);
 void add_replica(Group& group, const Address& address, Step& step);
+// A replica that is silent must not carry out our order when another one may have been promoted.
+// The end of the link withdraws it.
+void withdraw_order(Group& group, Step& step);
 
 }  // namespace banyan::sentinel

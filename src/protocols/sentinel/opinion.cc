@@ -177,7 +177,7 @@ void ask_others(Group& group, bool at_once, Step& step) {
     const bool is_recent = peer.asked_at && step.now - *peer.asked_at < period;
     if (!may_order(peer) || peer.commands.is_overloaded() || (is_recent && !at_once)) continue;
     peer.asked_at = step.now;
-    if (is_candidate) ask_sentinel_for_floor(group, peer, step);
+    if (is_candidate || lacks_witnesses(group)) ask_sentinel_for_floor(group, peer, step);
     const Address address = step.self.told(group.primary.address);
     peer.commands.send(
         CommandLink::Request::opinion,

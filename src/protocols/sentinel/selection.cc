@@ -179,6 +179,19 @@ const Peer* successor_of(const Group& group) {
   return found == group.replicas.end() ? nullptr : &*found;
 }
 
+bool needs_word_of_primary(const Group& group) {
+  return group.primary.has_lost_writes || group.failover.order.is_coordinated;
+}
+
+bool awaits_answers(const Group& group) {
+  const bool is_stale = std::ranges::any_of(group.replicas, [&](const Peer& replica) {
+    return replica.commands.is_up() && !replica.is_down() &&
+           replica.info_at < group.failover.started;
+  });
+  return is_stale || awaits_witnesses(group) ||
+         (needs_word_of_primary(group) && group.primary.info_at < group.failover.started);
+}
+
 Peer* select_replica(Group& group, const Step& step) {
   const Duration link_down = link_down_max(group, step);
   const Order& order = group.failover.order;

@@ -23,6 +23,12 @@
 
 namespace banyan::sentinel {
 
+// Whether the choice depends on the primary's INFO, which tells if it has taken a write meanwhile,
+// and by which names it knows its replicas.
+bool needs_word_of_primary(const Group& group);
+// Whether a connected peer still owes an answer that may change the choice in this failover.
+bool awaits_answers(const Group& group);
+
 // nullptr: none is suitable.
 Peer* select_replica(Group& group, const Step& step);
 
