@@ -59,6 +59,7 @@ struct ClientState final : commands::SessionState {
   std::optional<GuardedCommand> guarded;
   std::optional<ReceiptTicket> receipt;  // CLIENT RECEIPT, for the next command
   bool follows_redirects = false;        // CLIENT CAPA REDIRECT: a replica names its primary
+  bool is_paced = false;                 // it brings the data of a move (Policy::import_credit)
 
   std::size_t memory_bytes() const {
     return sizeof(ClientState) + transaction.memory_bytes + watches.memory_bytes +

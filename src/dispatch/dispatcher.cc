@@ -195,6 +195,8 @@ Verdict Dispatcher::run_with_care(Session& session, const Request& request, Byte
     resp::ReplyWriter(output, session.protocol).simple("QUEUED");
   } else {
     const ClientState* state = find_state(session);
+    const std::int64_t paced_from =
+        state != nullptr && state->is_paced ? shared_.log.next().bytes() : INT64_MAX;
     if (state != nullptr && state->guard != nullptr) [[unlikely]] {
       resp::Output reply;
       begin_guarded(session, judge_.spec_of(request));
@@ -204,6 +206,8 @@ Verdict Dispatcher::run_with_care(Session& session, const Request& request, Byte
     } else {
       (void)perform(session, request, hold, input, output);
     }
+    if (session.last_write_offset > paced_from)
+      shared_.policy.import_credit.spend(session.last_write_offset - paced_from);
     if (scripts_->take_restart()) [[unlikely]] {
       output.rollback(mark);
       message_delivery_.end_command(session, output);

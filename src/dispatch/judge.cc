@@ -88,6 +88,9 @@ Result<Verdict> Judge::judge(Session& session, const Request& request) {
   if (any_lease_is_over_ && !lease_is_over_ && !is_queued &&
       waits_for_replicas(shared_.policy, session, spec))
     return Verdict::waits;
+  if (state != nullptr && state->is_paced && !is_queued &&
+      has(spec.flags, Flag::write | Flag::runs_queue) && shared_.policy.import_credit.is_spent())
+    return Verdict::waits;
   Flag flags = spec.flags;
   if (in_transaction && has(flags, Flag::runs_queue)) flags = flags | state->transaction.any;
   if (has(flags, Flag::changes_subscriptions) &&

@@ -45,6 +45,22 @@ class WriteLease {
   std::atomic<Instant> until_ = kForEver;
 };
 
+// The bytes that moves may still add to the log before they wait for the replicas
+// (replication::ImportPace). Any thread.
+class ImportCredit {
+ public:
+  // Spending for years leaves more than half of it.
+  static constexpr std::int64_t kUnlimited = INT64_MAX;
+
+  std::int64_t replace(std::int64_t bytes) { return bytes_.exchange(bytes); }  // returns the rest
+  void spend(std::int64_t bytes) { bytes_ -= bytes; }
+  bool is_limited() const { return bytes_ < kUnlimited / 2; }
+  bool is_spent() const { return bytes_ <= 0; }
+
+ private:
+  std::atomic<std::int64_t> bytes_ = kUnlimited;
+};
+
 // Keys that only one site writes (active-home). The first pattern that matches a key counts.
 struct Home {
   std::string pattern, site;  // the site is empty for an exception, which this site may write
@@ -93,6 +109,7 @@ struct Policy {
   WriteLease lease = {};
   // With primary-max-lag, writers wait after this time. They get an error if `replicas_lag` is set.
   WriteLease lag_lease = {};
+  ImportCredit import_credit = {};
   // The time at which a replica's lag will exceed replica-max-lag, unless it hears from its primary
   // before then.
   std::atomic<Instant> fresh_until = Instant::max();

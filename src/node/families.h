@@ -17,6 +17,7 @@ commands::Family client_commands();
 commands::Family cluster_commands();
 commands::Family config_commands();
 commands::Family connection_commands();
+commands::Family custody_commands();
 commands::Family debug_commands();
 commands::Family flush_commands();
 commands::Family function_commands();

@@ -1,7 +1,7 @@
 """The keys that a source keeps until the target of a slot migration has saved them."""
 from cluster.cluster_disk_test import KEY, SLOT, move_atomically, start_saved, wait_released
 from cluster.slot_migration_test import move, wait_over
-from lib.cluster import hidden_keys, make_cluster, my_id
+from lib.cluster import cluster_info, hidden_keys, make_cluster, my_id
 from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
@@ -61,6 +61,39 @@ def test_kept_keys_are_hidden_on_the_source_and_its_replicas(nodes: Nodes):
     assert replica.call("CLUSTER", "FAILOVER") == "OK"
     wait_until(lambda: replica.call("ROLE")[0] == b"master", "the replica takes over", 30)
     assert replica.call("KEYS", "*") == [STAYS.encode()]
+
+
+def test_a_promoted_replica_gives_up_the_kept_keys_of_its_snapshot(nodes: Nodes):
+    source, target = start_saved(nodes)
+    source.call("SET", STAYS, 1)
+    break_saves(target)
+    move_atomically(source, target)
+    late = nodes.banyan(cluster_enabled="yes", cluster_node_timeout=4000)
+    late.call("CLUSTER", "MEET", source.host, source.port)
+    wait_until(lambda: late.call("CLUSTER", "REPLICATE", my_id(source)), "it knows the source")
+    late.wait_link_up()
+    wait_until(lambda: hidden_keys(late) == 1, "it has the kept key")
+    pings = int(cluster_info(late)["cluster_stats_messages_ping_received"])
+    wait_until(lambda: int(cluster_info(late)["cluster_stats_messages_ping_received"]) > pings + 8,
+               "it has heard from its primary", 30)
+    source.kill()
+    assert late.call("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+    wait_until(lambda: late.call("ROLE")[0] == b"master", "it takes over", 30)
+    assert late.call("KEYS", "*") == [STAYS.encode()]
+    wait_until(lambda: hidden_keys(late) == 0, "it deletes the key", 30)
+    wait_until(lambda: late.info()["dropped_writes_file"], "the target has not saved that key")
+
+
+def test_a_promoted_replica_keeps_the_keys_of_an_abandoned_move(nodes: Nodes):
+    source, target, _, replica = start_saved(nodes, 2)
+    target.call("CLUSTER", "SETSLOT", SLOT, "IMPORTING", my_id(source))
+    source.call("CLUSTER", "SETSLOT", SLOT, "MIGRATING", my_id(target))
+    source.call("MIGRATE", target.host, target.port, KEY, 0, 20_000)
+    for node in (source, target):
+        node.call("CLUSTER", "SETSLOT", SLOT, "STABLE")
+    assert replica.call("CLUSTER", "FAILOVER") == "OK"
+    wait_until(lambda: replica.call("ROLE")[0] == b"master", "the replica takes over", 30)
+    assert replica.call("CLUSTER", "GETKEYSINSLOT", SLOT, 1) == [KEY.encode()], "the only copy"
 
 
 def test_a_slot_that_returns_has_only_its_present_keys(nodes: Nodes):

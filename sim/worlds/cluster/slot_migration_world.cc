@@ -41,7 +41,8 @@ std::string digest_of(const Data& data) {
 // The target, which answers CLUSTER SYNCSLOTS, and its replica.
 class Target final : public Service {
  public:
-  explicit Target(Wires& wires) : wires_(wires) {}
+  Target(Wires& wires, Rng& rng)
+      : has_replica(rng.chance(0.7)), wires_(wires), knows_custody_(rng.chance(0.7)) {}
 
   void on_words(WireId wire, const Words& words) override {
     if (words[0] == "SET") {
@@ -50,9 +51,11 @@ class Target final : public Service {
       ++writes_;
       return answer(wire, Value::Kind::simple, "OK");
     }
-    if (words[0] == "WAIT")
-      return wires_.later(kTarget, kTurn, [=, this, writes = writes_, tries = 1000] {
-        await_replica(wire, writes, tries);
+    if (words[0] == "BANYAN.CUSTODY" && !knows_custody_)
+      return answer(wire, Value::Kind::error, "ERR unknown command");
+    if (words[0] == "WAIT" || words[0] == "BANYAN.CUSTODY")
+      return wires_.later(kTarget, kTurn, [=, this, writes = writes_] {
+        await_replica(wire, words.size() > 3 ? std::stoull(words[3]) : writes, std::stoi(words[2]));
       });
     if (words[2] == "IMPORT") {
       if (source_ != 0) return answer(wire, Value::Kind::error, "TRYAGAIN not empty yet");
@@ -85,6 +88,7 @@ class Target final : public Service {
   bool is_replicated() const { return replicated_ == writes_; }
 
   Data data;
+  const bool has_replica;
   bool expects = false, serves = false;
 
  private:
@@ -92,13 +96,17 @@ class Target final : public Service {
     wires_.answer(wire, Value::of_text(kind, text));
   }
   void await_replica(WireId wire, std::uint64_t writes, int tries) {
-    if (replicated_ >= writes || tries == 0)
-      return wires_.answer(wire, Value::of_integer(replicated_ >= writes ? 1 : 0));
+    const bool is_copied = !has_replica || replicated_ >= writes;
+    if (!knows_custody_ && (is_copied || tries == 0))
+      return wires_.answer(wire, Value::of_integer(has_replica && is_copied ? 1 : 0));
+    if (is_copied) return wires_.answer(wire, Value::of_integer(static_cast<std::int64_t>(writes)));
+    if (tries == 0) return answer(wire, Value::Kind::error, "TRYAGAIN The replica lags.");
     wires_.later(kTarget, kTurn, [=, this] { await_replica(wire, writes, tries - 1); });
   }
 
   Wires& wires_;
-  WireId source_ = 0;  // the connection that imports; 0: none
+  const bool knows_custody_;  // or else it is of version 0.4
+  WireId source_ = 0;         // the connection that imports; 0: none
   std::uint64_t writes_ = 0, replicated_ = 0;
   bool asks_if_served_ = false;
 };
@@ -106,11 +114,7 @@ class Target final : public Service {
 class Scenario {
  public:
   Scenario(std::uint64_t seed, bool trace)
-      : rng_(seed),
-        scheduler_(trace),
-        wires_(scheduler_, rng_, 4),
-        target_(wires_),
-        has_replica_(rng_.chance(0.7)) {
+      : rng_(seed), scheduler_(trace), wires_(scheduler_, rng_, 4), target_(wires_, rng_) {
     wires_.serve(kTarget, target_);
     scheduler_.run_next(Instant(1000s));
   }
@@ -181,7 +185,7 @@ class Scenario {
     const Instant end = scheduler_.now() + kTurn;
     while (scheduler_.run_next(end)) continue;
     if (rng_.chance(0.5)) write();
-    if (has_replica_) target_.replicate();
+    if (target_.has_replica) target_.replicate();
     if (wires_.is_awake(kTarget) && wires_.is_whole(kSource, kTarget))
       reachable_at_ = scheduler_.now();
     answer_grant();
@@ -223,7 +227,7 @@ class Scenario {
             .is_lost = scheduler_.now() - reachable_at_ > kNodeTimeout};
   }
   Replicas replicas() {
-    const std::size_t all = has_replica_ ? 1 : 0;
+    const std::size_t all = target_.has_replica ? 1 : 0;
     return {.all = all, .working = wires_.is_awake(kReplica) ? all : 0};
   }
   Progress progress() const {
@@ -331,7 +335,7 @@ class Scenario {
     if (rng_.chance(refusals_)) return tell(Granted{"The cluster is down"});
     ++report_.grants;
     if (target_.expects && target_.data != data_) complain("the target lacks writes");
-    if (target_.expects && has_replica_ && !target_.is_replicated())
+    if (target_.expects && target_.has_replica && !target_.is_replicated())
       complain("no replica of the target has the last writes");
     if (!paused_at_) complain("writers go on while the owner changes");
     has_grant_ = true;
@@ -355,7 +359,6 @@ class Scenario {
   Scheduler scheduler_;
   Wires wires_;
   Target target_;
-  const bool has_replica_;
   double cuts_ = 0, freezes_ = 0, restarts_ = 0, closes_ = 0, refusals_ = 0;
 
   // The source: its data, and what it sends.

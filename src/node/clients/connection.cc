@@ -107,7 +107,8 @@ void Connection::receive_more() {
   if (is_evicted()) return;
   // Other blocked clients are still read, because that shows when they leave.
   const dispatch::Policy& policy = worker_.shared().policy;
-  const bool is_throttled = paused_ && (policy.awaits_memory || policy.lag_lease.is_limited());
+  const bool is_throttled = paused_ && (policy.awaits_memory || policy.lag_lease.is_limited() ||
+                                        policy.import_credit.is_limited());
   if ((is_throttled && pending_.size() > kHeldInputMax) ||
       (blocked_ && session_.imports_slots && pending_.size() > kReadAtOnceMax))
     stream_->watch_readable(false);

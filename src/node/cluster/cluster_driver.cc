@@ -197,6 +197,7 @@ Result<> ClusterDriver::start() {
     claim_stray_keys(*this, slot_keys_, leftover_keys_,
                      node_.replication().guardian().is_restored());
   if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
+  if (!state().self().is_primary()) inherited_leftovers_.on_loaded();
   saved_slots_.reset();
   tick();
   return {};
@@ -291,6 +292,7 @@ void ClusterDriver::tick() {
   if (state().settings.no_failover == may_take_over(node_)) on_settings();
   saved_slots_.tick();
   report_data();
+  report_shard();
   if (state().settings.watches) report_unacknowledged();
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
   const replication::ReplicaLink& link = node_.replication().upstream().link();
@@ -318,7 +320,21 @@ void ClusterDriver::report_data() {
   seen.departed = moved_keys_.slots();
   seen.departed.add_all(leftover_keys_.departures().slots());
   seen.departed.add_all(retirement_.departed());
+  if (const SlotSet left = leftover_keys_.all(); is_primary() && !left.empty())
+    seen.left = left.without(leftover_keys_.wanted());
+  seen.has_left_keys = is_primary() && !leftover_keys_.slots().empty();
   tell(seen);
+}
+
+void ClusterDriver::report_shard() {
+  replication::Custody::Members members;
+  for (const auto& [id, other] : state().nodes) {
+    if (other.primary != state().id) continue;
+    ++members.all;
+    members.working += other.is_working() ? 1 : 0;
+    members.successors += other.has(kNoFailover) ? 0 : 1;
+  }
+  node_.replication().custodian().set_members(members);
 }
 
 void ClusterDriver::report_unacknowledged() {
@@ -406,12 +422,17 @@ void ClusterDriver::follow(const Follow& action) {
 // replica has all data.
 void ClusterDriver::on_in_step() {
   data_status_.on_in_step();
+  inherited_leftovers_.on_loaded();
   retirement_.forget_slots();
   hidden_keys_.forget();
   node_.env().main_loop().post([this] { report_data(); });
 }
 
 void ClusterDriver::lead() {
+  const SlotSet left =
+      inherited_leftovers_.take(data_status_.source()).without(leftover_keys_.wanted());
+  leftover_keys_.protect(left, {});
+  delete_keys(left);
   data_status_.follow({});
   node_.replication().follow(std::nullopt, "");
   leftover_keys_.go_on();

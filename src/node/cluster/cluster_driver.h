@@ -15,6 +15,7 @@
 #include "node/cluster/data_status.h"
 #include "node/cluster/errands.h"
 #include "node/cluster/hidden_keys.h"
+#include "node/cluster/inherited_leftovers.h"
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/loading_replicas.h"
 #include "node/cluster/moved_keys.h"
@@ -62,6 +63,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
   Errands& errands() { return errands_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
+  const LeftoverKeys& leftover_keys() const { return leftover_keys_; }
   HiddenKeys& hidden_keys() { return hidden_keys_; }
   ShardVoters& shard_voters() { return shard_voters_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
@@ -82,6 +84,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   void run_core(const CoreCall& act) override;
   void tick();
   void report_data();
+  void report_shard();
   void report_unacknowledged();
   void carry_out(const cluster::Action& action);
   cluster::Settings cluster_settings() const;
@@ -102,6 +105,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   void on_replaced_data() override;
   void on_replicated_write(std::span<const store::Key> keys) override {
     leftover_keys_.on_write(keys);
+    inherited_leftovers_.on_write(keys);
   }
   void on_in_step() override;
 
@@ -116,6 +120,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   SiteView site_view_{*this, slot_migrations_.target()};
   SlotKeys slot_keys_;
   LeftoverKeys leftover_keys_;
+  InheritedLeftovers inherited_leftovers_{*this};
   Retirement retirement_{*this, leftover_keys_, slot_migrations_};
   HiddenKeys hidden_keys_{*this, slot_keys_, leftover_keys_, retirement_};
   SavedSlots saved_slots_{*this};

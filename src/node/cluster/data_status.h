@@ -15,6 +15,7 @@ class DataStatus {
   cluster::DataSeen look();
   // This node follows that primary; none: it leads.
   void follow(const cluster::NodeId& primary);
+  const cluster::NodeId& source() const { return source_; }
   // A sync with our primary is complete.
   void on_in_step() {
     is_whole_ = true;

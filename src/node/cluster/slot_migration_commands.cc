@@ -115,7 +115,7 @@ Result<> begin_migration(Call& call, ClusterDriver& driver) {
   if (call.session.kind != SessionKind::normal) return fail(Errc::syntax);
   TRY_DO(driver.slot_migrations().target().begin(call.session.id, std::move(migration)));
   call.session.imports_slots = true;
-  (void)dispatch::state_of(call.session);  // so that each of its commands is judged
+  dispatch::state_of(call.session).is_paced = true;  // with a state, each command is judged
   call.reply.ok();
   return {};
 }

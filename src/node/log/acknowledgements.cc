@@ -19,7 +19,10 @@ void Acknowledgements::wait(const log::Need& need, std::uint64_t token, Done don
   node_.durability().report();
   if (const auto released = gate_.wait(token, need)) return done(*released);
   waiters_.emplace(token, std::move(done));
-  if (need.copies > 0) request();
+  if (need.copies > 0) {
+    request();
+    last_wait_for_replicas_ = node_.env().main_loop().now();
+  }
   if (need.local_disk) node_.durability().on_wait();
   if (need.deadline) node_.env().main_loop().call_at(*need.deadline, [this] { tick(); });
 }

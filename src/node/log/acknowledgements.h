@@ -31,6 +31,7 @@ class Acknowledgements {
             .on_local_disk = gate_.on_local_disk(need.offset)};
   }
   std::size_t waiting() const { return waiters_.size(); }
+  std::optional<Instant> last_wait_for_replicas() const { return last_wait_for_replicas_; }
 
   void add_disk();
   void on_disk(log::Offset synced);
@@ -59,6 +60,7 @@ class Acknowledgements {
   std::map<std::uint64_t, Done> waiters_;
   std::function<void(log::Offset)> on_disk_ = [](log::Offset) {};
   bool is_wanted_ = false;
+  std::optional<Instant> last_wait_for_replicas_;
 };
 
 }  // namespace banyan::node

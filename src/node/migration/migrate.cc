@@ -4,6 +4,7 @@
 #include "node/families.h"
 #include "node/migration/key_copy.h"
 #include "node/migration/migration.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
@@ -47,6 +48,8 @@ Result<> migrate(Call& call) {
   if (!port || *port < 1 || *port > 65535) return fail("Invalid port");
   Node& node = node_of(call);
   request.in_cluster = node.shared().routes.is_on();
+  // A replica that is absent at the moment still has the keys.
+  request.needs_custody = node.replication().replicas().good_max() > 0;
   std::vector<migration::KeyCopy> copies;
   store::Charge charge(node.keyspace().snapshots().memory());
   charge.measure(node.env().thread_memory(), [&] {

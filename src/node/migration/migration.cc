@@ -85,14 +85,16 @@ void Migration::tell(const migration::Event& event) {
   });
 }
 
+// Each comparison leads to the next one, and a command may have a million keys.
 void Migration::carry_out(migration::Actions actions) {
-  for (migration::Action& action : actions)
-    std::visit(overloaded{
-                   [&](migration::Send& a) { send(a); },
-                   [&](const migration::Compare& a) { compare(a.key); },
-                   [&](const migration::Over& a) { end(a.error); },
-               },
-               action);
+  while (!actions.empty())
+    for (migration::Action& action : std::exchange(actions, {}))
+      std::visit(overloaded{
+                     [&](migration::Send& a) { send(a); },
+                     [&](const migration::Compare& a) { compare(a.key, actions); },
+                     [&](const migration::Over& a) { end(a.error); },
+                 },
+                 action);
 }
 
 void Migration::send(migration::Send& action) {
@@ -105,12 +107,11 @@ void Migration::send(migration::Send& action) {
 }
 
 // Deletes the key, if the core says so.
-void Migration::compare(const std::string& name) {
+void Migration::compare(const std::string& name, migration::Actions& actions) {
   Worker& worker = *client_.worker;
   const Worker::Inside inside(worker);
   dispatch::Dispatcher& dispatcher = worker.dispatcher();
   const store::Key key = node_.keyspace().key(name);
-  migration::Actions actions;
   const UnixMs now = worker.loop().unix_ms();
   dispatcher.change(store::Keyspace::lock_of(key), [&] {
     // A replica's keys are its primary's matter.
@@ -129,12 +130,15 @@ void Migration::compare(const std::string& name) {
     }
     dispatcher.log_effects(database_);
   });
-  carry_out(std::move(actions));
 }
 
 void Migration::end(const std::string& error) {
   Loop& loop = client_.worker->loop();
   for (const std::string& key : names_) node_.shared().keys_in_flight.remove(key);
+  if (core_.lacks_permission() && !node_.migrations().has_warned.exchange(true))
+    node_.logger().warning(
+        "MIGRATE cannot ask whether the replicas of its target have the keys, so a failover there "
+        "can lose them. Give its user the permission +banyan.custody on the target.");
   loop.cancel(timer_);
   connection_.reset();
   answer(client_,

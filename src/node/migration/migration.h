@@ -7,6 +7,7 @@
 // Failure      As the core says.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <optional>
 
@@ -39,7 +40,7 @@ class Migration final : private client::ConnectionHandler {
   void tell(const migration::Event& event);
   void carry_out(migration::Actions actions);
   void send(migration::Send& action);
-  void compare(const std::string& name);
+  void compare(const std::string& name, migration::Actions& actions);
   void end(const std::string& error);
   void watch_time();
 
@@ -74,6 +75,7 @@ class Migrations {
   // A cluster node sets this to keep a copy of keys before they are sent. It is called on the main
   // worker.
   std::function<void(LeavingKeys keys, Task go_on)> keep;
+  std::atomic<bool> has_warned = false;  // of a user that may not ask about custody
 
  private:
   struct OfWorker {

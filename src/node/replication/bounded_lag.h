@@ -32,6 +32,8 @@ class BoundedLag {
 
   const replication::LagBound& core() const { return core_; }
   std::optional<quorum::Position> floor() const;
+  // The most that a replica that could be promoted has confirmed.
+  std::optional<std::int64_t> best_confirmed() const;
   // The number of replicas that could be promoted and have confirmed the floor.
   std::size_t replicas_within() const;
   std::string info() const;  // empty without the setting
@@ -46,7 +48,6 @@ class BoundedLag {
   };
 
   Duration setting() const;
-  std::optional<std::int64_t> best_confirmed() const;
   void explain_absence();
   void publish();
   void replace_stuck_links();

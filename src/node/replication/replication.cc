@@ -103,6 +103,7 @@ void Replication::tick() {
   history_.tick();
   replicas_.tick();
   bounded_lag_.tick();
+  custodian_.tick();
   failover_.tick();
   full_syncs_.tick();
   acknowledgements_.tick();
@@ -111,6 +112,8 @@ void Replication::tick() {
 
 bool Replication::on_turn() {
   const bool more = upstream_.go_on();
+  custodian_.on_turn();
+  paced_imports_.on_turn();
   acknowledgements_.on_turn();
   arrivals_.on_turn();
   replicas_.on_turn();

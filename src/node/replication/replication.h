@@ -15,11 +15,13 @@
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
 #include "node/replication/bounded_lag.h"
+#include "node/replication/custodian.h"
 #include "node/replication/data_exchange.h"
 #include "node/replication/downstream.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/full_syncs.h"
 #include "node/replication/guardian.h"
+#include "node/replication/paced_imports.h"
 #include "node/replication/planned_failover.h"
 #include "node/replication/primary_lease.h"
 #include "node/replication/quorum_group.h"
@@ -55,6 +57,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   PrimaryLease& lease() { return lease_; }
   const BoundedLag& bounded_lag() const { return bounded_lag_; }
   BoundedLag& bounded_lag() { return bounded_lag_; }
+  Custodian& custodian() { return custodian_; }
   PlannedFailover& failover() { return failover_; }
   const PlannedFailover& failover() const { return failover_; }
   Replicas& replicas() { return replicas_; }
@@ -124,6 +127,8 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   PrimaryLease lease_;
   Guardian guardian_;
   BoundedLag bounded_lag_{node_, replicas_, lease_, guardian_};
+  Custodian custodian_{node_, replicas_, bounded_lag_};
+  PacedImports paced_imports_{node_, bounded_lag_};
   Downstream downstream_{node_,
                          {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_,
                           dropped_, bounded_lag_}};

@@ -91,6 +91,7 @@ void Cluster::tick(Time now, Actions& out) {
     run_grant(step);
     judge_adopted(step);
     ask_for_saves(step);
+    tell_left_slots(step);
     leave_sub_replica(step);
     migrate_replica(step);
   });
@@ -121,7 +122,10 @@ void Cluster::handle(const Unreadable& event, Step& step) { on_unreadable(event,
 void Cluster::handle(const Unacknowledged& event, Step& step) { on_unacknowledged(event, step); }
 
 void Cluster::handle(const DataSeen& event, Step& step) {
+  const bool has_other_left =
+      event.left != state_.data.left || event.has_left_keys != state_.data.has_left_keys;
   state_.data = event;
+  if (has_other_left) ping_replicas(step.self(), step);
   if (event.is_whole) state_.inherits = false;
   if (!event.is_whole && !state_.inherits) judge_own_data(state_);
   run_handover(step);
@@ -250,6 +254,7 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   on_vanished_marks(*sender, step);
   on_comeback_marks(*sender, step);
   on_unsaved_slots(*sender, event);
+  on_left_slots(*sender, event, state_);
   const auto& gossip = std::get<Gossip>(event.message->body);
   on_gossip(*sender, gossip, step);
   on_floor(*sender, gossip, step);

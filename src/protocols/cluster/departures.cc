@@ -47,11 +47,24 @@ void on_unsaved_slots(Node& sender, const Received& event) {
   sender.saved_slots = event.link.is_inbound ? sender.saved_slots.common(saved) : saved;
 }
 
+void on_left_slots(const Node& sender, const Received& event, State& state) {
+  if (sender.id != state.self().primary) return;
+  state.primarys_left = {sender.id, std::get<Gossip>(event.message->body).left,
+                         event.message->header.offset};
+}
+
 void ask_for_saves(Step& step) {
   const SlotSet& departed = step.state.data.departed;
   if (departed.empty()) return;
   for (auto& [id, node] : step.state.nodes)
     if (id != step.state.id && node.slots.count_common(departed) > 0) beat(node, step);
+}
+
+// A replica believes only a report that is as new as its data, which may be a new snapshot.
+void tell_left_slots(Step& step) {
+  if (!step.state.data.has_left_keys) return;
+  for (auto& [id, node] : step.state.nodes)
+    if (node.primary == step.state.id) beat(node, step);
 }
 
 }  // namespace banyan::cluster

@@ -76,7 +76,8 @@ struct DataSeen {
   std::vector<NodeId> successors{};
   // See departures.h. Without persistence, `saved` is nullopt.
   std::optional<SlotSet> saved{};
-  SlotSet departed{};
+  SlotSet departed{}, left{};
+  bool has_left_keys = false;                // some are still in memory
   std::optional<quorum::History> history{};  // of a replica
   std::optional<LagSeen> lag{};
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.

@@ -30,6 +30,7 @@ enum class ExtensionType : std::uint16_t {
   copy = 0x425e,     // the age and the history of a replica's data
   floor = 0x425f,    // of a primary with primary-max-lag
   receivers_floor = 0x4260,
+  left = 0x4268,  // a bitmap of slots
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -161,6 +162,7 @@ void write_extensions(Writer& out, const Gossip& gossip) {
     write_extension(out, ExtensionType::ended, data.bytes());
   }
   if (!gossip.unsaved.empty()) write_extension(out, ExtensionType::unsaved, gossip.unsaved.bytes());
+  if (!gossip.left.empty()) write_extension(out, ExtensionType::left, gossip.left.bytes());
   for (const auto& [end, slots] : group(gossip.open_slots)) {
     Writer data;
     data.bytes(end.first.text());
@@ -178,8 +180,8 @@ std::uint16_t count_extensions(const Gossip& gossip) {
       static_cast<std::size_t>(labels) + gossip.forgotten.size() +
       (gossip.labels.client_port != 0) + (gossip.labels.client_tls_port != 0) +
       !gossip.shard.is_none() + is_special(gossip) + !gossip.ended.empty() +
-      !gossip.unsaved.empty() + gossip.copy.has_value() + gossip.floor.has_value() +
-      (gossip.receivers_floor != 0) + group(gossip.open_slots).size());
+      !gossip.unsaved.empty() + !gossip.left.empty() + gossip.copy.has_value() +
+      gossip.floor.has_value() + (gossip.receivers_floor != 0) + group(gossip.open_slots).size());
 }
 
 Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
@@ -194,9 +196,9 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   Reader data(bytes);
   if (type == ExtensionType::open_slots) return read_open_slots(data, gossip.open_slots);
   if (type == ExtensionType::ended) return read_ended(data, gossip.ended);
-  if (type == ExtensionType::unsaved) {
-    if (bytes.size() != SlotSet::kBytes) return refuse("the set of unsaved slots has a wrong size");
-    gossip.unsaved = SlotSet::from_bytes(bytes);
+  if (type == ExtensionType::unsaved || type == ExtensionType::left) {
+    if (bytes.size() != SlotSet::kBytes) return refuse("a set of slots has a wrong size");
+    (type == ExtensionType::left ? gossip.left : gossip.unsaved) = SlotSet::from_bytes(bytes);
   }
   if (type == ExtensionType::copy) {
     const auto age_s = data.number<std::uint32_t>();

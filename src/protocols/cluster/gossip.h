@@ -48,6 +48,7 @@ struct Gossip {  // of PING, PONG, MEET
   // Between servers of ours: nodes whose process has ended, as the sender finds: see failures.h.
   std::vector<NodeId> ended{};
   SlotSet unsaved{};  // between servers of ours: see departures.h
+  SlotSet left{};     // of a primary of ours, to its replicas: see departures.h
   // Of a primary of ours with primary-max-lag: see lag_floor.h. It has no id while it is unknown.
   std::optional<quorum::Position> floor{};
   std::uint64_t receivers_floor = 0;  // the offset that the receiver has last told as its floor
@@ -58,7 +59,7 @@ struct Gossip {  // of PING, PONG, MEET
   bool operator==(const Gossip& other) const {  // in what it says, however it is written
     const auto said = [](const Gossip& g) {
       return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
-                      g.ended, g.unsaved, g.copy, g.floor, g.receivers_floor);
+                      g.ended, g.unsaved, g.left, g.copy, g.floor, g.receivers_floor);
     };
     return said(*this) == said(other);
   }

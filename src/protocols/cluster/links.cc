@@ -339,7 +339,10 @@ Message gossip(MessageType type, const Node* to, Step& step) {
       if (to->floor) body.receivers_floor = static_cast<std::uint64_t>(to->floor->offset);
       if (state.data.saved && state.told.primary.is_none())
         body.unsaved = state.told.slots.without(*state.data.saved);
-      if (to->primary == state.id) body.open_slots = state.told.open_slots;
+      if (to->primary == state.id) {
+        body.open_slots = state.told.open_slots;
+        body.left = state.data.left;
+      }
     }
   }
   Message message = step.message(type);

@@ -33,8 +33,9 @@ void MigrationSource::enter(Stage stage) {
   using Shown = SlotMigration::State;
   constexpr Shown kShown[] = {Shown::waiting,      Shown::waiting,      Shown::waiting,
                               Shown::copying,      Shown::following,    Shown::comparing,
-                              Shown::comparing,    Shown::handing_over, Shown::handing_over,
-                              Shown::handing_over, Shown::handing_over, Shown::handing_over};
+                              Shown::comparing,    Shown::comparing,    Shown::handing_over,
+                              Shown::handing_over, Shown::handing_over, Shown::handing_over,
+                              Shown::handing_over};
   stage_ = stage;
   migration_.state = kShown[static_cast<std::size_t>(stage)];
 }
@@ -53,7 +54,9 @@ void MigrationSource::on(const Event& event, const View& view, Replicas replicas
                    is_asking_ = false;
                    on_reply(e.reply, now, out);
                  },
-                 [&](const Refused& e) { fail("the target replied: " + e.error, false, out); },
+                 [&](const Refused& e) {
+                   fail("the target replied: " + e.error, e.error.starts_with("NOREPLICAS"), out);
+                 },
                  [&](const CopyFailed& e) {
                    // With the grant, the copy has done its work.
                    if (stage_ != Stage::granted) fail(e.why, false, out);
@@ -101,8 +104,8 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
     next_at_ = now + kTick;
     return;
   }
-  if (stage_ == Stage::confirming && (reply.is_error() || reply.integer < copies_))
-    return fail("the target's replicas lag too much", true, out);
+  if (stage_ == Stage::replicating || stage_ == Stage::securing || stage_ == Stage::confirming)
+    return on_custody(reply, now, out);
   if (reply.is_error()) return fail(reply.text, true, out);
   if (stage_ == Stage::preparing) {
     migration_.message.clear();
@@ -111,13 +114,6 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
   } else if (stage_ == Stage::comparing) {
     theirs_ = reply.text;
     judge_digests(now, out);
-  } else if (stage_ == Stage::replicating) {
-    copies_ = std::max<std::int64_t>(reply.integer, 0);
-    migration_.message = copies_ > 0 ? "" : "no replica of the target has the data yet";
-    copies_ > 0 && is_near_ ? pause_writers(now, out) : await_replicas(now, out);
-  } else if (stage_ == Stage::confirming) {
-    enter(Stage::readying);
-    ask({"CLUSTER", "SYNCSLOTS", "READY"}, out);
   } else if (stage_ == Stage::readying) {
     enter(Stage::granting);
     out.push_back(Grant{});
@@ -134,15 +130,53 @@ void MigrationSource::judge_digests(Instant now, Actions& out) {
       fmt::format("The moving slots have the same digest {} on this node and on {}.", ours_,
                   migration_.target.text()),
       out);
-  await_replicas(now, out);
+  await_copy(now, out);
 }
 
-// If the target has replicas, at least one must have everything before the target becomes the
-// owner. Otherwise data with two copies here would have only one there.
-void MigrationSource::await_replicas(Instant now, Actions& out) {
-  if (replicas_.all == 0) return pause_writers(now, out);
+// ---- The custody of the target's shard.
+
+void MigrationSource::await_copy(Instant now, Actions& out) {
+  if (!knows_custody_ && replicas_.all == 0) return pause_writers(now, out);
   enter(Stage::replicating);
+  if (knows_custody_) return ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
   ask({"WAIT", std::to_string(std::max<std::size_t>(replicas_.working, 1)), "1000"}, out);
+}
+
+// The target runs no writes of this connection while it waits. The waits are short, so that the
+// writes which are not secured are as recent there as they were here.
+void MigrationSource::await_security(Actions& out) {
+  enter(Stage::securing);
+  ask({"BANYAN.CUSTODY", "SECURED", std::to_string(kTick / 1ms), std::to_string(copied_)}, out);
+}
+
+void MigrationSource::confirm_last_writes(Actions& out) {
+  enter(Stage::confirming);
+  if (knows_custody_) return ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
+  ask({"WAIT", replicas_.all == 0 ? "0" : "1", "1000"}, out);
+}
+
+void MigrationSource::on_custody(const resp::Value& reply, Instant now, Actions& out) {
+  constexpr Bytes kNotYet = "TRYAGAIN ";
+  if (stage_ == Stage::replicating && knows_custody_ &&
+      reply.text.starts_with("ERR unknown command")) {
+    knows_custody_ = false;
+    return await_copy(now, out);
+  }
+  if (reply.is_error() && !reply.text.starts_with(kNotYet)) return fail(reply.text, true, out);
+  migration_.message = reply.is_error() ? reply.text.substr(kNotYet.size()) : "";
+  if (!knows_custody_ && reply.integer < 1 && replicas_.all > 0)
+    migration_.message = "no replica of the target has the data yet";
+  const bool is_held = migration_.message.empty();
+  if (stage_ == Stage::confirming) {
+    if (!is_held) return fail("the target's replicas lag too much", true, out);
+    enter(Stage::readying);
+    return ask({"CLUSTER", "SYNCSLOTS", "READY"}, out);
+  }
+  if (stage_ == Stage::replicating && is_held) copied_ = reply.integer;
+  const bool is_to_secure = stage_ == Stage::securing ? !is_held : is_held && knows_custody_;
+  if (is_to_secure) return await_security(out);
+  if (is_held && is_near_) return pause_writers(now, out);
+  await_copy(now, out);
 }
 
 void MigrationSource::pause_writers(Instant now, Actions& out) {
@@ -213,9 +247,7 @@ void MigrationSource::advance(const Progress& progress, const View& view, Instan
     ask({"CLUSTER", "SYNCSLOTS", "DIGEST"}, out);
     out.push_back(SendWrites{});
   } else if (stage_ == Stage::pausing && progress.is_at_mark) {
-    enter(copies_ > 0 ? Stage::confirming : Stage::readying);
-    copies_ > 0 ? ask({"WAIT", std::to_string(copies_), "1000"}, out)
-                : ask({"CLUSTER", "SYNCSLOTS", "READY"}, out);
+    confirm_last_writes(out);
   } else if (stage_ == Stage::granted && (view.owned == 0 || !view.has_grant)) {
     if (view.owned > 0) return fail("the slots were returned to the source", true, out);
     // Redirecting clients earlier would make the target send them back here.
@@ -242,7 +274,7 @@ void MigrationSource::fail(std::string why, bool may_try_again, Actions& out) {
   is_asking_ = has_asked_digest_ = is_near_ = is_served_ = false;
   ours_.clear();
   theirs_.clear();
-  copies_ = 0;
+  knows_custody_ = true;
   enter(Stage::resting);
   if (!may_try_again || ++tries_ >= kTriesMax) migration_.state = SlotMigration::State::failed;
   next_at_.reset();

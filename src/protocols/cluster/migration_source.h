@@ -5,12 +5,15 @@
 //   copying      --all keys are sent--> following
 //   following    --little is left to send--> comparing
 //   comparing    --both sides have the same digest--> replicating
-//   replicating  --a replica of the target has the data--> pausing
+//   replicating  --the data are copied in the target's shard--> securing
+//   securing     --they are secured there--> pausing
 //   pausing      --all writes are sent--> confirming
-//   confirming   --the target and its replicas have everything--> granting
+//   confirming   --the last writes are copied there too--> granting
 //   granting     --the slots are the target's on our disk--> granted --the target serves--> over
 //   any --failure--> resting --kRetryPause--> connecting, up to kTriesMax times
 //
+// Vocabulary   *Copied* and *secured* are the terms of protocols/replication/custody.h. A target of
+//              version 0.4 or earlier does not know them, and is asked with WAIT.
 // Invariants   Before the grant, this node owns and serves the slots, and the target's copy has no
 //              effect. From then on grants.h ensures that one of the two nodes serves them. Writers
 //              wait for at most kPauseMax.
@@ -137,9 +140,10 @@ class MigrationSource {
     following,
     comparing,
     replicating,
+    securing,
     pausing,
-    confirming,  // WAIT was sent
-    readying,    // READY was sent
+    confirming,
+    readying,  // READY was sent
     granting,
     granted,
   };
@@ -153,7 +157,10 @@ class MigrationSource {
   void prepare(const View& view, Actions& out);
   void on_reply(const resp::Value& reply, Instant now, Actions& out);
   void judge_digests(Instant now, Actions& out);
-  void await_replicas(Instant now, Actions& out);
+  void await_copy(Instant now, Actions& out);
+  void await_security(Actions& out);
+  void confirm_last_writes(Actions& out);
+  void on_custody(const resp::Value& reply, Instant now, Actions& out);
   void pause_writers(Instant now, Actions& out);
   void fail(std::string why, bool may_try_again, Actions& out);
   void log(LogLevel level, std::string text, Actions& out) const {
@@ -170,7 +177,8 @@ class MigrationSource {
   bool is_served_ = false;     // by the target
   std::string ours_, theirs_;  // digests
   Replicas replicas_;
-  std::int64_t copies_ = 0;  // replicas of the target that must have it all
+  bool knows_custody_ = true;  // the target
+  std::int64_t copied_ = 0;    // the offset of the target's log that is to be secured
   Instant active_at_{}, paused_at_{};
   int tries_ = 0;
 };

@@ -61,11 +61,17 @@ struct MigrationSourceTest : testing::Test {
     tell(Digested{"d"});
     tell(Replied{Value::of_text(Value::Kind::bulk, "d")});
   }
-  void grant() {
+  void secure() {
     compare();
+    reply(700);
+    reply(700);
+  }
+  void grant() {
+    secure();
     EXPECT_TRUE(find<PauseWriters>());
     progress.is_at_mark = true;
     tick();
+    reply(900);
     EXPECT_EQ(asked(), "CLUSTER SYNCSLOTS READY");
     reply_ok();
     EXPECT_TRUE(find<Grant>());
@@ -128,14 +134,44 @@ TEST_F(MigrationSourceTest, asks_for_digest_and_slots_only_when_all_writes_are_s
   progress.is_at_mark = false;
   tell(Digested{"d"});
   tell(Replied{Value::of_text(Value::Kind::bulk, "d")});
+  reply(700);
+  reply(700);
   EXPECT_TRUE(find<PauseWriters>());
   tick();
   EXPECT_EQ(asked(), "");
 }
 
-TEST_F(MigrationSourceTest, waits_for_a_replica_of_the_target) {
+TEST_F(MigrationSourceTest, pauses_writers_only_when_the_keys_are_secured) {
+  compare();
+  EXPECT_EQ(asked(), "BANYAN.CUSTODY COPIED 1000");
+  reply_error("TRYAGAIN No replica is in sync.");
+  EXPECT_EQ(migration.message, "No replica is in sync.");
+  EXPECT_EQ(asked(), "BANYAN.CUSTODY COPIED 1000");
+  reply(700);
+  EXPECT_EQ(asked(), "BANYAN.CUSTODY SECURED 100 700");
+  reply_error("TRYAGAIN A replica lacks the data.");
+  EXPECT_EQ(asked(), "BANYAN.CUSTODY SECURED 100 700") << "later writes must not move the goal";
+  reply(700);
+  EXPECT_TRUE(find<PauseWriters>());
+  progress.is_at_mark = true;
+  tick();
+  EXPECT_EQ(asked(), "BANYAN.CUSTODY COPIED 1000") << "it must have the last writes, too";
+  reply_error("TRYAGAIN No replica is in sync.");
+  EXPECT_TRUE(find<Stop>());
+  EXPECT_FALSE(core.is_over());
+}
+
+TEST_F(MigrationSourceTest, tries_again_if_the_target_has_no_replica_for_a_moment) {
+  copy();
+  tell(Refused{"NOREPLICAS Not enough good replicas to write."});
+  EXPECT_TRUE(find<Stop>());
+  EXPECT_FALSE(core.is_over());
+}
+
+TEST_F(MigrationSourceTest, waits_for_a_replica_of_a_target_of_version_0_4) {
   replicas = {.all = 2, .working = 1};
   compare();
+  reply_error("ERR unknown command 'BANYAN.CUSTODY'");
   EXPECT_EQ(asked(), "WAIT 1 1000");
   reply(0);
   EXPECT_EQ(migration.message, "no replica of the target has the data yet");
@@ -193,7 +229,7 @@ TEST_F(MigrationSourceTest, asks_again_while_the_target_is_not_ready) {
 }
 
 TEST_F(MigrationSourceTest, writers_never_wait_longer_than_allowed) {
-  compare();
+  secure();
   tick(MigrationSource::kPauseMax - 1ms);
   EXPECT_FALSE(find<Stop>());
   tick(1ms);

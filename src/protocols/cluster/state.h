@@ -181,6 +181,13 @@ struct Told {
   bool operator==(const Told&) const = default;
 };
 
+// The slots that a primary has reported as left (departures.h), and its offset at that moment.
+struct LeftSlots {
+  NodeId primary{};
+  SlotSet slots{};
+  std::uint64_t offset = 0;
+};
+
 struct State {
   State(const NodeId& me, std::uint64_t seed) : id(me), rng(seed), self_(nodes[me]) {}
   State(const State&) = delete;
@@ -216,6 +223,7 @@ struct State {
   bool is_gossip_told = false;
   std::vector<OpenSlot> open_slots;  // ours, or our primary's; sorted
   Instant open_slots_told_at{};
+  LeftSlots primarys_left{};
   Epoch current_epoch{};
   quorum::Ballot ballot;
   quorum::Promises promises;

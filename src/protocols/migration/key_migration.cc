@@ -27,21 +27,7 @@ void KeyMigration::on(const Event& event, UnixMs now, Actions& out) {
   const AfterStep<Invariants> checked(*this, event, out);
   if (is_over_) return;
   std::visit(overloaded{
-                 [&](const Connected&) {
-                   std::string commands;
-                   if (!request_.password.empty()) {
-                     ++greetings_;
-                     request_.user.empty()
-                         ? resp::append_command(commands, {"AUTH", request_.password})
-                         : resp::append_command(commands,
-                                                {"AUTH", request_.user, request_.password});
-                   }
-                   if (request_.database != 0) {
-                     ++greetings_;
-                     resp::append_command(commands, {"SELECT", std::to_string(request_.database)});
-                   }
-                   send_copies(std::move(commands), now, out);
-                 },
+                 [&](const Connected&) { greet(now, out); },
                  [&](const Replied& e) { on_reply(e.error, now, out); },
                  [&](const Disconnected& e) {
                    fail_io(e.was_connected ? "reading from" : "writing to", out);
@@ -50,8 +36,38 @@ void KeyMigration::on(const Event& event, UnixMs now, Actions& out) {
              event);
 }
 
+// With custody, the keys follow only when the target's shard is able to take them. A MIGRATE that
+// is refused then leaves no copies behind.
+void KeyMigration::greet(UnixMs now, Actions& out) {
+  std::string commands;
+  if (!request_.password.empty()) {
+    ++greetings_;
+    request_.user.empty()
+        ? resp::append_command(commands, {"AUTH", request_.password})
+        : resp::append_command(commands, {"AUTH", request_.user, request_.password});
+  }
+  if (request_.database != 0) {
+    ++greetings_;
+    resp::append_command(commands, {"SELECT", std::to_string(request_.database)});
+  }
+  secures_ = request_.needs_custody && !request_.keeps;
+  if (!secures_) return send_copies(std::move(commands), now, out);
+  offers_ = 2;
+  resp::append_command(commands, {"BANYAN.CUSTODY", "BEGIN"});
+  append_question(commands, "COPIED");
+  out.push_back(Send{std::move(commands), greetings_ + offers_});
+}
+
+// The target gives up before we do, so that the client learns its reason.
+void KeyMigration::append_question(std::string& commands, Bytes level) const {
+  resp::append_command(commands,
+                       {"BANYAN.CUSTODY", level, std::to_string(request_.timeout * 4 / 5 / 1ms)});
+}
+
 void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
-  const std::size_t replies = greetings_ + copies_.size();
+  stage_ = Stage::sent;
+  answered_ = 0;
+  has_stalled_ = true;
   for (const KeyCopy& copy : copies_) {
     const std::int64_t left = copy.expiry == kNoExpiry ? 0 : std::max(copy.expiry - now, UnixMs{1});
     const std::string ttl = std::to_string(copy.is_gone ? 1 : left);
@@ -61,31 +77,60 @@ void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
     if (copy.is_gone) words.emplace_back("ABSTTL");  // long ago: it is deleted there, too
     resp::append_command(commands, words);
   }
-  out.push_back(Send{std::move(commands), replies});
+  if (secures_) append_question(commands, "SECURED");
+  out.push_back(Send{std::move(commands), greetings_ + copies_.size() + (secures_ ? 1 : 0)});
+}
+
+void KeyMigration::note_error(const std::string& error) {
+  if (!error.empty() && error_.empty()) error_ = "ERR Target instance replied with error: " + error;
 }
 
 void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) {
-  const bool is_unreadable =
-      error.contains("DUMP payload version") || error.contains("Bad data format");
-  if (greetings_ == 0 && is_unreadable && !copies_[answered_].other_payload.empty() &&
-      !copies_[answered_].sends_other) {
-    changed_.push_back(std::move(copies_[answered_]));
-    changed_.back().sends_other = true;
-    return next_copy(now, out);
-  }
-  if (!error.empty() && error_.empty()) error_ = "ERR Target instance replied with error: " + error;
   if (greetings_ > 0) {
     --greetings_;
     is_misplaced_ |= !error.empty();
-    return;
+    return note_error(error);
   }
-  if (error.empty() && !request_.keeps && !is_misplaced_)
-    return out.push_back(Compare{copies_[answered_].key});
-  next_copy(now, out);
+  CHECK(stage_ != Stage::comparing);
+  if (stage_ == Stage::asking) return on_offer(error, now, out);
+  stage_ == Stage::sent ? on_restored(error, now, out) : on_secured(error, now, out);
+}
+
+// Redis, Valkey, proxies and Banyan up to version 0.4 do not know the question, and a writable
+// replica keeps no copies. Other errors, such as BUSY, are left to the keys.
+void KeyMigration::on_offer(const std::string& error, UnixMs now, Actions& out) {
+  if (--offers_ > 0) return;
+  lacks_permission_ = error.starts_with("NOPERM");
+  secures_ = !error.starts_with("ERR") && !error.starts_with("READONLY") && !lacks_permission_;
+  if (error.starts_with("TRYAGAIN")) note_error(error);
+  error_.empty() ? send_copies({}, now, out) : end(error_, out);
+}
+
+void KeyMigration::on_restored(const std::string& error, UnixMs now, Actions& out) {
+  const bool is_unreadable =
+      error.contains("DUMP payload version") || error.contains("Bad data format");
+  KeyCopy& copy = copies_[answered_];
+  if (is_unreadable && !copy.other_payload.empty() && !copy.sends_other) {
+    copy.sends_other = true;
+    changed_.push_back(std::move(copy));
+    has_stalled_ = false;
+  } else {
+    note_error(error);
+    if (error.empty() && !request_.keeps && !is_misplaced_) stored_.push_back(answered_);
+  }
+  if (++answered_ == copies_.size() && secures_) stage_ = Stage::securing;
+  if (!secures_) compare_next(now, out);
+}
+
+void KeyMigration::on_secured(const std::string& error, UnixMs now, Actions& out) {
+  note_error(error);
+  if (!error.empty()) stored_.clear();
+  compare_next(now, out);
 }
 
 bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) {
-  KeyCopy& sent = copies_[answered_];
+  KeyCopy& sent = copies_[stored_.front()];
+  stored_.pop_front();
   const bool is_same =
       present != nullptr && present->is_gone == sent.is_gone &&
       (sent.is_gone || (present->payload == sent.payload && present->expiry == sent.expiry));
@@ -95,15 +140,20 @@ bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) 
     sent.is_there = true;
     changed_.push_back(std::move(sent));
   }
-  next_copy(now, out);
+  has_stalled_ &= !is_same;
+  compare_next(now, out);
   return is_same;
 }
 
-void KeyMigration::next_copy(UnixMs now, Actions& out) {
-  if (++answered_ < copies_.size()) return;
+// A key that changes during every wait would never leave. Its last changes are recent writes, so
+// they go like those of a client once an earlier value is secured.
+void KeyMigration::compare_next(UnixMs now, Actions& out) {
+  stage_ = stored_.empty() ? Stage::sent : Stage::comparing;
+  if (!stored_.empty()) return out.push_back(Compare{copies_[stored_.front()].key});
+  if (answered_ < copies_.size()) return;
   if (!error_.empty() || changed_.empty()) return end(error_, out);
+  secures_ &= !has_stalled_;
   copies_ = std::exchange(changed_, {});
-  answered_ = 0;
   send_copies({}, now, out);
 }
 

@@ -1,12 +1,15 @@
 // KeyMigration: the core of MIGRATE, which moves keys to another server.
 //
-//   connecting --> sent --every key is answered--> over
-//                   ^---- keys that have changed since are sent again ----'
+//   connecting --> asking --> sent --every key is answered--> securing --> over
+//                              ^---- keys that have changed since are sent again ----'
 //
 // Vocabulary   A *copy* is what was sent for a key: its value and expiry, or that it does not
-//              exist. The *target* is the other server.
+//              exist. The *target* is the other server. *Secured* is the term of
+//              protocols/replication/custody.h. The states `asking` and `securing` are left out
+//              unless the request needs custody and the target offers it.
 // Invariants   A key is deleted here only while the target has exactly the same value. So a client
-//              that no longer finds it here finds it there.
+//              that no longer finds it here finds it there. That value, or an earlier one of a key
+//              that changes faster than it can be secured, is secured there.
 // Threads      None.
 // Failure      Keys that were not deleted are still here. Over names the first error.
 //
@@ -14,11 +17,13 @@
 //              Compare by on_present(), under the lock of the key.
 #pragma once
 
+#include <deque>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "base/after_step.h"
+#include "base/bytes.h"
 #include "base/time.h"
 
 namespace banyan::migration {
@@ -42,6 +47,7 @@ struct Request {
   bool keeps = false;     // COPY: the keys stay here, too
   bool replaces = false;  // REPLACE
   bool in_cluster = false;
+  bool needs_custody = false;  // the keys have replicas here
 };
 
 // ---- Events.
@@ -82,24 +88,40 @@ class KeyMigration {
   Instant deadline(Instant last_progress) const { return last_progress + request_.timeout; }
   void tick(Instant last_progress, Instant now, Actions& out);
   bool is_over() const { return is_over_; }
+  // Whether the target has refused the question about custody for lack of a permission.
+  bool lacks_permission() const { return lacks_permission_; }
   // The memory that the payloads of this round take.
   std::size_t memory_bytes() const;
 
  private:
   class Invariants;
 
+  enum class Stage : std::uint8_t { asking, sent, securing, comparing };
+
+  void greet(UnixMs now, Actions& out);
+  void append_question(std::string& commands, Bytes level) const;
   void send_copies(std::string commands, UnixMs now, Actions& out);
   void on_reply(const std::string& error, UnixMs now, Actions& out);
-  void next_copy(UnixMs now, Actions& out);
+  void on_offer(const std::string& error, UnixMs now, Actions& out);
+  void on_restored(const std::string& error, UnixMs now, Actions& out);
+  void on_secured(const std::string& error, UnixMs now, Actions& out);
+  void note_error(const std::string& error);
+  void compare_next(UnixMs now, Actions& out);
   void fail_io(const char* doing, Actions& out);
   void end(std::string error, Actions& out);
 
   const Request request_;
-  std::vector<KeyCopy> copies_;   // of this round
-  std::size_t answered_ = 0;      // of them
-  std::vector<KeyCopy> changed_;  // for the next round
-  std::size_t greetings_ = 0;     // replies before those to RESTORE
-  bool is_misplaced_ = false;     // AUTH or SELECT has failed: copies may be in another database
+  Stage stage_ = Stage::asking;
+  std::vector<KeyCopy> copies_;     // of this round
+  std::size_t answered_ = 0;        // of them
+  std::deque<std::size_t> stored_;  // those that the target has, and that are not compared yet
+  std::vector<KeyCopy> changed_;    // for the next round
+  std::size_t greetings_ = 0;       // replies to AUTH and SELECT that are still to come
+  std::size_t offers_ = 0;          // replies to the first questions about custody
+  bool is_misplaced_ = false;       // AUTH or SELECT has failed: copies may be in another database
+  bool secures_ = false;            // this round
+  bool has_stalled_ = true;         // every key that this round has compared has changed
+  bool lacks_permission_ = false;
   bool is_over_ = false;
   std::string error_;
 };

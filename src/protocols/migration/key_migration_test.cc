@@ -48,6 +48,67 @@ TEST_F(KeyMigrationTest, deletes_keys_that_the_target_has_unchanged) {
   EXPECT_TRUE(core->is_over());
 }
 
+struct KeyMigrationWithCustody : KeyMigrationTest {
+  void offer(const std::string& error) {
+    begin({.needs_custody = true}, {a, b});
+    EXPECT_FALSE(only<Send>().commands.contains("RESTORE"));
+    on(Replied{});
+    on(Replied{error});
+  }
+  bool asks_to_secure() { return only<Send>().commands.contains("SECURED"); }
+};
+
+TEST_F(KeyMigrationWithCustody, deletes_keys_only_when_they_are_secured) {
+  offer("");
+  EXPECT_TRUE(asks_to_secure());
+  on(Replied{});
+  on(Replied{});
+  EXPECT_TRUE(out.empty());
+  on(Replied{});
+  EXPECT_EQ(only<Compare>().key, "a");
+  EXPECT_TRUE(present(a));
+  EXPECT_EQ(only<Compare>().key, "b");
+  EXPECT_TRUE(present(b));
+  EXPECT_EQ(only<Over>().error, "");
+}
+
+TEST_F(KeyMigrationWithCustody, keeps_keys_that_are_not_secured_in_time) {
+  offer("");
+  on(Replied{});
+  on(Replied{});
+  on(Replied{"TRYAGAIN Late."});
+  EXPECT_EQ(only<Over>().error, "ERR Target instance replied with error: TRYAGAIN Late.");
+}
+
+TEST_F(KeyMigrationWithCustody, sends_no_keys_to_a_shard_without_its_replica) {
+  offer("TRYAGAIN None.");
+  EXPECT_EQ(only<Over>().error, "ERR Target instance replied with error: TRYAGAIN None.");
+}
+
+TEST_F(KeyMigrationWithCustody, does_without_it_only_if_the_target_offers_none) {
+  for (const auto& [error, is_offered] : {std::pair("ERR unknown command", false),
+                                          {"NOPERM No.", false},
+                                          {"BUSY A script runs.", true}}) {
+    offer(error);
+    EXPECT_EQ(asks_to_secure(), is_offered) << error;
+    EXPECT_EQ(core->lacks_permission(), Bytes(error).starts_with("NOPERM"));
+  }
+}
+
+TEST_F(KeyMigrationWithCustody, moves_a_key_that_changes_during_every_wait) {
+  offer("");
+  for (int reply = 0; reply < 3; ++reply) on(Replied{});
+  EXPECT_FALSE(present({.key = "a", .payload = "2"}));
+  EXPECT_TRUE(present(b));
+  EXPECT_TRUE(asks_to_secure());
+  for (int reply = 0; reply < 2; ++reply) on(Replied{});
+  EXPECT_FALSE(present({.key = "a", .payload = "3"}));
+  EXPECT_FALSE(asks_to_secure());
+  on(Replied{});
+  EXPECT_TRUE(present({.key = "a", .payload = "3"}));
+  EXPECT_EQ(only<Over>().error, "");
+}
+
 TEST_F(KeyMigrationTest, sends_changed_keys_again_until_they_are_the_same) {
   begin({}, {a, b});
   on(Replied{});

@@ -151,12 +151,13 @@ class ReplicaFeed {
   Duration lag(Instant now) const { return now - ack_time_; }
   // In doubt: its acknowledgements do not count.
   bool is_in_doubt() const { return in_doubt_; }
-  // Whether it has what it has acknowledged, and a failover could promote it. A replica without a
-  // port is a tool.
-  bool could_lead() const {
-    return state_ == State::online && has_acked_ && !in_doubt_ && !never_leads_ &&
-           profile_.listening_port != 0;
-  }
+  // A replica without a port is a tool.
+  bool is_server() const { return profile_.listening_port != 0; }
+  // Whether it has what it has acknowledged.
+  bool has_copy() const { return state_ == State::online && has_acked_ && !in_doubt_; }
+  bool never_leads() const { return never_leads_; }
+  // Whether a failover could promote it with that copy.
+  bool could_lead() const { return is_server() && has_copy() && !never_leads_; }
   // "10.0.0.7:6379", as log lines name it.
   std::string name() const;
   bool has_same_name_as(const ReplicaFeed& other) const;

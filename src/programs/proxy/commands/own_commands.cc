@@ -68,6 +68,7 @@ constexpr OwnCommand kTable[] = {
     {.name = "acl", .run = run_acl, .least = 2},
     {.name = "asking", .run = refuse_cluster, .least = 1},
     {.name = "auth", .run = run_auth, .least = 2, .is_alone = true, .skips_auth = true},
+    {.name = "banyan.custody", .run = refuse_here, .least = 1},
     {.name = "client", .run = run_client, .least = 2},
     {.name = "cluster", .run = refuse_cluster, .least = 2},
     {.name = "discard", .run = run_discard, .least = 1, .most = 1, .ends_transaction = true},
