@@ -12,6 +12,7 @@
 #include "sim/worlds/counter_world.h"
 #include "sim/worlds/histories/histories_world.h"
 #include "sim/worlds/lag/lag_world.h"
+#include "sim/worlds/lag/moves_world.h"
 #include "sim/worlds/operator/operator_world.h"
 #include "sim/worlds/replication/quorum_world.h"
 #include "sim/worlds/replication/replication_world.h"
@@ -90,6 +91,12 @@ constexpr WorldSpec kWorlds[] = {
      .summary = "active sites that are forgotten or rebuilt keep each write, or save it to a file",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {
        TRY_DO(run_last_resort_world(seed, trace));
+       return {};
+     }},
+    {.name = "moves",
+     .summary = "whole servers move a slot under primary-max-lag: no failover loses its old keys",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_moves_world(seed, trace));
        return {};
      }},
     {.name = "operator",

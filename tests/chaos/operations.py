@@ -298,6 +298,8 @@ OPERATIONS = Table("operation", [
               run=restarts.restart_twice_after_flush),
     Operation("power-loss-after-slot-move", (*setups.ONE_SITE_OF_OURS, setups.CLUSTERS),
               f"{ALONE} no-persistence", run=restarts.lose_power_after_slot_move),
+    Operation("failover-after-slot-move", (*setups.ONE_SITE_OF_OURS, setups.CLUSTERS), ALONE,
+              run=restarts.fail_over_after_slot_move),
     Operation("try-verdict", (*FLUSHED, "short-timeouts"),
               f"{ALONE} no-persistence replica-reads proxy-with-replica-reads",
               run=verdicts.try_verdict, weight=2),

@@ -1,7 +1,8 @@
-"""Operations after which all servers of a group or a site start from their files."""
+"""Operations after which servers start from their files."""
 import re
 import signal
 import time
+from contextlib import ExitStack
 from functools import partial
 
 from . import copies, shards
@@ -71,6 +72,28 @@ def lose_power_after_slot_move(operator: Operator) -> None:
     operator.note("all nodes lose power")
     with lose_power(Scene(operator.deployment, blow, operator.chance, RETURNS.rows["as-it-was"])):
         blow.struck = time.monotonic()
+
+
+def fail_over_after_slot_move(operator: Operator) -> None:
+    """The target's replicas are behind slow links, and one of them must take over at once."""
+    deployment, tag = operator.deployment, shards.movable_tag(operator)
+    group = operator.chance.choice([each for each in operator.site.groups
+                                    if each is not shards.owner(operator, tag)])
+    primary = operator.insist(group.primary)
+    replicas = [each for each in group.servers if each is not primary]
+    operator.story.blows.append(Blow("slow-link", replicas, []))
+    with ExitStack() as links:
+        for replica in replicas:
+            links.enter_context(deployment.network.slowed(replica.host, False))
+        shards.move(operator, tag, group, by_keys=operator.chance.random() < 0.5)
+        blow = Blow("power-loss", [primary], [primary], isolates=True)
+        operator.story.blows.append(blow)
+        operator.note(f"{primary} loses power")
+        with lose_power(Scene(deployment, blow, operator.chance, RETURNS.rows["as-it-was"])):
+            blow.struck = time.monotonic()
+            links.close()
+            operator.insist(lambda: require(any(each.leads() for each in replicas),
+                                            f"no replica has replaced {primary}"))
 
 
 def restore_group(operator: Operator) -> None:

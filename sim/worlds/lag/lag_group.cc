@@ -36,6 +36,7 @@ LagGroup::LagGroup(World& world, Setup setup) : world_(world), setup_(std::move(
                        kCommon, ip_of(servers_[0]));
   for (const char name : Bytes(is_cluster ? "wxyz" : "xyz"))
     arbiters_.push_back(add(std::string(1, name), configuration, !is_cluster));
+  if (setup_.has_source) source_replica_ = add("v", configuration, false);
   client_ = world_.add_bystander("client");
 }
 
@@ -78,17 +79,23 @@ bool LagGroup::form() {
 // The group has all slots but four.
 void LagGroup::join_cluster() {
   const NodeId first = servers_[0];
-  (void)call(first, {"CLUSTER", "ADDSLOTSRANGE", std::to_string(arbiters_.size()), "16383"});
+  (void)call(first, {"CLUSTER", "ADDSLOTSRANGE", std::to_string(arbiters_.size()), "16382"});
+  (void)call(setup_.has_source ? arbiters_[0] : first, {"CLUSTER", "ADDSLOTS", "16383"});
   for (std::size_t slot = 0; slot < arbiters_.size(); ++slot)
     (void)call(arbiters_[slot], {"CLUSTER", "ADDSLOTS", std::to_string(slot)});
   for (const NodeId other : world_.nodes())
     if (other != first) (void)call(first, {"CLUSTER", "MEET", ip_of(other), "6379"});
-  const std::string id = call(first, {"CLUSTER", "MYID"}).text;
   for (const NodeId server : servers_)
-    for (int tries = 0; server != first && leads(server) && tries < 100; ++tries) {
-      world_.run_for(200ms);
-      (void)call(server, {"CLUSTER", "REPLICATE", id});
-    }
+    if (server != first) replicate(server, first);
+  if (setup_.has_source) replicate(source_replica_, arbiters_[0]);
+}
+
+void LagGroup::replicate(NodeId replica, NodeId primary) {
+  const std::string id = call(primary, {"CLUSTER", "MYID"}).text;
+  for (int tries = 0; leads(replica) && tries < 100; ++tries) {
+    world_.run_for(200ms);
+    (void)call(replica, {"CLUSTER", "REPLICATE", id});
+  }
 }
 
 bool LagGroup::is_whole() {

@@ -23,6 +23,7 @@ class LagGroup {
     Mode mode = Mode::sentinels;
     Duration bound{};
     std::vector<int> priorities;  // one for each server
+    bool has_source = false;  // in a cluster: the first arbiter has a replica, and also slot 16383
   };
 
   LagGroup(World& world, Setup setup);
@@ -32,6 +33,7 @@ class LagGroup {
   const Setup& setup() const { return setup_; }
   const std::vector<NodeId>& servers() const { return servers_; }
   const std::vector<NodeId>& arbiters() const { return arbiters_; }
+  NodeId source_replica() const { return source_replica_; }
   NodeId client() const { return client_; }
   bool leads(NodeId server);
   // The reply is an error if none comes.
@@ -41,12 +43,13 @@ class LagGroup {
   NodeId add(const std::string& name, const std::string& configuration, bool is_sentinel);
   std::string server_configuration(std::size_t number) const;
   void join_cluster();
+  void replicate(NodeId replica, NodeId primary);
   bool is_whole();
 
   World& world_;
   const Setup setup_;
   std::vector<NodeId> servers_, arbiters_;
-  NodeId client_{};
+  NodeId source_replica_{}, client_{};
 };
 
 }  // namespace banyan::sim
