@@ -311,6 +311,7 @@ void Copier::send() {
 void Copier::on_sent(Mark mark, bool is_checked) {
   CHECK(sending_since_);
   sending_since_.reset();
+  ++delivered_;
   for (const auto& [reached, history] : mark.entries)
     if (Shard* const shard = find(reached.name);
         shard != nullptr && shard->history() == history && reached.settled)

@@ -61,6 +61,11 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
   const std::list<Shard>& shards() const { return shards_; }
   const Shard::Counters& counters() const { return counters_; }
   std::size_t held() const { return output_->size(); }
+  // The changes that are held now have arrived when delivered_batches() has reached batches().
+  std::uint64_t batches() const {
+    return delivered_ + (sending_since_ ? 1 : 0) + (held() > 0 ? 1 : 0);
+  }
+  std::uint64_t delivered_batches() const { return delivered_; }
   std::size_t count_unsure() const { return unsure_.size(); }
   // Returns the number of keys that are waiting to be read, copied or compared.
   std::size_t backlog() const;
@@ -124,6 +129,7 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
   Progress noted_;
   Instant noted_at_{};
   std::optional<Instant> sending_since_;
+  std::uint64_t delivered_ = 0;  // batches
   std::string target_trouble_, difference_;
   std::uint64_t snapshots_at_difference_ = 0;
   TimerId tick_timer_ = TimerId::none, step_timer_ = TimerId::none;

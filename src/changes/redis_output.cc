@@ -218,13 +218,14 @@ void RedisOutput::on_delivered(std::span<const Value> results) {
 // must not run after the commands that follow.
 void RedisOutput::poll() {
   Questions questions;
+  if (!has_position_) questions.add({"INFO", "keyspace"});
   if (!std::exchange(is_watching_, true)) {
+    if (settings_.yields) questions.add({"BANYAN.CUSTODY", "BEGIN"});
     if (session_ != client::SessionId::none) router_.close_session(session_, false);
     last_database_ = home();
     session_ = router_.open_session(router_.all_places().front());
   }
-  if (!has_position_)
-    questions.add({"INFO", "keyspace"}).add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
+  if (!has_position_) questions.add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
   questions.add({"WATCH", key_}).add({"GET", key_});
   ask(std::move(questions), &RedisOutput::on_polled);
 }

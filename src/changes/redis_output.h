@@ -31,6 +31,7 @@ class RedisOutput final : public Output {
     // If set, the progress key must hold this value at the start, and any change of that key by
     // another client is a fatal error.
     std::optional<std::string> permit = {};
+    bool yields = false;  // to the clients of a target that offers that
   };
   RedisOutput(Env& env, OutputOwner& owner, Settings settings);
   ~RedisOutput() override { loop_.cancel(timer_); }

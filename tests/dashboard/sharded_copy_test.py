@@ -41,6 +41,34 @@ def test_keys_of_all_types_and_names_move_and_are_found_equal(nodes: Nodes):
             assert dumps.startswith(f"calls={len(VALUES)},"), "each is compared, none copied twice"
 
 
+def test_slots_change_their_group_only_when_the_target_has_saved_their_keys(nodes: Nodes):
+    for appendonly, files in (("no", "dump.rdb"), ("yes", "appendonlydir/*.aof")):
+        first, second = (nodes.banyan(**NO_DELAY, save="3600 1", appendonly=appendonly)
+                         for _ in range(2))
+        page, proxy = start_groups(nodes, first, second)
+        proxy.call("SET", f"{{{TAG}}}old", "value")
+        wait_job(page, carry_out(page, "/api/slots/move", slots=SLOT, to=second.address))
+        second.kill()
+        assert any(b"}old" in path.read_bytes() for path in second.folder.glob(files))
+
+
+def test_a_replica_that_never_leads_does_not_secure_a_move(nodes: Nodes):
+    first, second = nodes.banyan(**NO_DELAY), nodes.banyan(**NO_DELAY)
+    successor, reader = nodes.banyan(), nodes.banyan(replica_priority=0)
+    for replica in (successor, reader):
+        replica.follow(second)
+    page, proxy = start_groups(nodes, first, second)
+    proxy.call("SET", f"{{{TAG}}}old", "value")
+    successor.pause()
+    number = carry_out(page, "/api/slots/move", slots=SLOT, to=second.address)
+    wait_until(lambda: "waiting for the replicas" in jobs(page)[0]["text"] and
+               reader.call("EXISTS", f"{{{TAG}}}old"), "the move waits", 30)
+    assert first.call("EXISTS", f"{{{TAG}}}old") and not jobs(page)[0]["ended"]
+    successor.resume()
+    wait_job(page, number)
+    assert successor.call("GET", f"{{{TAG}}}old") == b"value"
+
+
 def test_the_target_gets_the_functions_that_it_lacks(nodes: Nodes):
     first, second = nodes.banyan(**NO_DELAY), nodes.banyan(**NO_DELAY)
     page, proxy = start_groups(nodes, first, second)

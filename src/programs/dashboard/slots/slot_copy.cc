@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024, kNearKeys = 250;
 constexpr Duration kTick = 100ms, kServerTimeout = 10s;
 constexpr Duration kChaseMax = 120s;  // how long the lag may fail to shrink
+// These only end a wait that a target which still answers would keep up for ever.
+constexpr Duration kSecuringMax = 120s, kSavingMax = std::chrono::hours(1);
 constexpr int kFailedSnapshotsMax = 3;
 
 }  // namespace
@@ -33,7 +35,8 @@ SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
                 changes::RedisOutput::Settings{
                     .target = {.origins = {{.servers = {route_.target}}}, .login = route_.login},
                     .name = std::string(kCopyKey.substr(changes::kProgressPrefix.size())),
-                    .permit = route_.permit});
+                    .permit = route_.permit,
+                    .yields = true});
           },
           {.on_ready =
                [this] {
@@ -45,6 +48,7 @@ SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
            .on_step = [this] { on_step(); }}),
       source_line_(loop_, route_.login, kServerTimeout),
       target_line_(loop_, route_.login, kServerTimeout),
+      custody_line_(loop_, route_.login, kSecuringMax + kSavingMax),
       walk_(route_.login.database),
       in_touch_at_(loop_.now()) {
   check_target([this] {
@@ -67,10 +71,32 @@ changes::CopySettings SlotCopy::copy_settings() const {
 }
 
 bool SlotCopy::is_near() const {
+  return last_batch_of_keys_ && copier_.delivered_batches() >= *last_batch_of_keys_ &&
+         has_little_left();
+}
+
+bool SlotCopy::has_little_left() const {
   if (!walk_.is_over() || copier_.backlog() > kNearKeys) return false;
   const changes::Follower& follower = copier_.shards().front().follower();
   const auto waiting = static_cast<std::size_t>(follower.received() - follower.offset());
   return follower.is_streaming() && copier_.held() + waiting < kNearBytes;
+}
+
+// The questions are about the last write of their own connection, which therefore makes one.
+void SlotCopy::secure() {
+  changes::Questions questions;
+  questions.add({"EVAL", topology::SlotMap::kSetField, "1", topology::SlotMap::kKey, "mark", "0"})
+      .add({"BANYAN.CUSTODY", "SECURED", std::to_string(kSecuringMax / 1ms)})
+      .add({"BANYAN.CUSTODY", "SAVED", std::to_string(kSavingMax / 1ms)});
+  custody_line_.ask(route_.target, std::move(questions),
+                    [this](const Result<changes::Replies>& replies) {
+                      if (!replies) return fail(replies.error().describe());
+                      for (const resp::Value& reply : *replies)
+                        if (reply.is_error() && !offers_no_custody(reply))
+                          return listener_.on_failed(route_.target.to_string() + ": " + reply.text,
+                                                     reply.text.starts_with("TRYAGAIN"));
+                      listener_.on_secured();
+                    });
 }
 
 void SlotCopy::drain() {
@@ -90,6 +116,7 @@ void SlotCopy::on_step() {
   // that the source no longer has.
   if (snapshots_ != 0 && counters.snapshots != snapshots_)
     return fail("the source interrupted the copy");
+  if (!last_batch_of_keys_ && has_little_left()) last_batch_of_keys_ = copier_.batches();
   if (is_whole_ && !walk_.is_over() && !source_line_.is_busy() && copier_.takes_more_keys()) walk();
 }
 

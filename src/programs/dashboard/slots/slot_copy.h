@@ -22,6 +22,12 @@
 
 namespace banyan::dashboard::slots {
 
+// Whether a server cannot be asked BANYAN.CUSTODY, because it is Redis, Valkey or Banyan up to
+// version 0.4, or because the dashboard's user lacks the permission.
+inline bool offers_no_custody(const resp::Value& reply) {
+  return reply.text.starts_with("ERR unknown command") || reply.text.starts_with("NOPERM");
+}
+
 class SlotCopy {
  public:
   struct Route {
@@ -33,7 +39,7 @@ class SlotCopy {
   struct Listener {
     // `is_final`: another attempt would fail in the same way.
     std::function<void(const std::string& why, bool is_final)> on_failed;
-    std::function<void()> on_drained;
+    std::function<void()> on_secured, on_drained;
   };
 
   SlotCopy(Env& env, Route route, Listener listener);
@@ -42,12 +48,14 @@ class SlotCopy {
   SlotCopy& operator=(const SlotCopy&) = delete;
 
   bool is_whole() const { return is_whole_; }  // the snapshot has been copied
-  // Returns whether all keys have been copied and compared, and the remaining lag is small.
+  // Returns whether all keys have arrived and been compared, and the remaining lag is small.
   bool is_near() const;
   std::int64_t keys() const { return static_cast<std::int64_t>(copier_.counters().snapshot_keys); }
   std::int64_t bytes() const {
     return static_cast<std::int64_t>(copier_.counters().snapshot_bytes);
   }
+  // Calls on_secured() when the target's group has secured and saved what has arrived so far.
+  void secure();
   // Calls on_drained() when all writes that the source has received so far have reached the target
   // and compare equal.
   void drain();
@@ -57,6 +65,7 @@ class SlotCopy {
   void fail(const std::string& why) { listener_.on_failed(why, false); }
   void on_step();
   void walk();
+  bool has_little_left() const;
   void check_source();
   void check_target(Task next);
   void tick();
@@ -65,9 +74,10 @@ class SlotCopy {
   const Route route_;
   const Listener listener_;
   changes::Copier copier_;
-  changes::ServerLine source_line_, target_line_;
+  changes::ServerLine source_line_, target_line_, custody_line_;
   changes::KeyWalk walk_;
   bool is_whole_ = false, is_drained_ = false;
+  std::optional<std::uint64_t> last_batch_of_keys_;
   std::uint64_t snapshots_ = 0;         // the snapshot count when data first arrived
   std::optional<std::string> evicted_;  // the target's count of evicted keys at the start
   Instant in_touch_at_;                 // the last contact with the source

@@ -211,6 +211,7 @@ void SlotMoves::carry_out(const Actions& actions) {
                    [&](const Clear&) { clear(); },
                    [&](const Publish& a) { publish(a.change); },
                    [&](const Copy&) { copy(); },
+                   [&](const Secure&) { copy_->secure(); },
                    [&](const AskClients& a) { ask_clients(a.unblocks); },
                    [&](const Mark&) { mark(); },
                    [&](const Confirm&) { confirm(); },
@@ -311,6 +312,7 @@ void SlotMoves::copy() {
                              [report](const std::string& why, bool is_final) {
                                report(Failed{why, is_final});
                              },
+                         .on_secured = [report] { report(Secured{}); },
                          .on_drained = [report] { report(Drained{}); }});
 }
 
@@ -380,21 +382,27 @@ void SlotMoves::confirm() {
   wait_for_replica(target_, [report = reporter()] { report(Confirmed{}); });
 }
 
-// If the server has replicas, one of them must have all that was written until now.
-void SlotMoves::wait_for_replica(const std::string& server, const std::function<void()>& next) {
+// If the server has replicas, one that could be promoted must have all that was written until now.
+// WAIT cannot tell which replicas those are, so it serves only where nothing else is offered.
+void SlotMoves::wait_for_replica(const std::string& server, const std::function<void()>& next,
+                                 bool asks_custody) {
   const bool has_replicas = survey_.has_replica_in_sync(server);
+  asks_custody = asks_custody && has_replicas;
   caller_.call(server,
                {{"EVAL", SlotMap::kSetField, "1", std::string(SlotMap::kKey), "mark",
                  std::to_string(++last_mark_)},
-                {"WAIT", has_replicas ? "1" : "0", "1000"}},
-               [report = reporter(), ended = ended_attempt_, server, has_replicas,
-                next](const auto& replies) {
+                asks_custody ? client::Words{"BANYAN.CUSTODY", "COPIED", "1000"}
+                             : client::Words{"WAIT", has_replicas ? "1" : "0", "1000"}},
+               [=, this, report = reporter(), ended = ended_attempt_](const auto& replies) {
                  if (*ended) return;
                  if (const std::string why = failure_of(replies); !why.empty())
                    return report(Failed{server + " refuses writes: " + why});
-                 if (!has_replicas || replies->back().integer > 0) return next();
-                 report(Failed{replies->back().is_error()
-                                   ? server + " refuses WAIT: " + replies->back().text
+                 const Value& reply = replies->back();
+                 if (asks_custody && offers_no_custody(reply))
+                   return wait_for_replica(server, next, false);
+                 if (!has_replicas || reply.integer > 0) return next();
+                 report(Failed{reply.is_error() && !asks_custody
+                                   ? server + " refuses WAIT: " + reply.text
                                    : "no replica of " + server + " caught up in time"});
                });
 }

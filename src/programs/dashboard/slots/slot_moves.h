@@ -61,7 +61,8 @@ class SlotMoves {
   void unblock(const resp::Value& clients);
   void mark();
   void confirm();
-  void wait_for_replica(const std::string& server, const std::function<void()>& next);
+  void wait_for_replica(const std::string& server, const std::function<void()>& next,
+                        bool asks_custody = true);
   void stop();
   void sweep_source();
 

@@ -11,8 +11,8 @@ namespace banyan::dashboard::slots {
 
 const char* SlotTransfer::state() const {
   constexpr const char* kEnds[] = {"", "success", "failed", "cancelled"};
-  constexpr const char* kStages[] = {"waiting",      "clearing",     "clearing",
-                                     "copying",      "following",    "handing-over",
+  constexpr const char* kStages[] = {"waiting",      "clearing",     "clearing",    "copying",
+                                     "following",    "following",    "following",   "handing-over",
                                      "handing-over", "handing-over", "handing-over"};
   return end_ != End::none ? kEnds[static_cast<int>(end_)] : kStages[static_cast<int>(stage_)];
 }
@@ -38,9 +38,19 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
                    publish(Stage::marking, MapChange::begin, out);
                  },
                  [&](const Copied&) {
-                   if (stage_ != Stage::copying) return;
+                   if (stage_ == Stage::copying) {
+                     stage_ = Stage::securing;
+                     message_ = "waiting for the replicas and the files of the target";
+                     out.push_back(Secure{});
+                   }
+                   if (stage_ != Stage::following) return;
                    hurried_at_ = now;
                    publish(Stage::hurrying, MapChange::hurry, out);
+                 },
+                 [&](const Secured&) {
+                   CHECK(stage_ == Stage::securing);
+                   stage_ = Stage::following;
+                   message_.clear();
                  },
                  [&](const Published& e) {
                    DCHECK(stage_ == Stage::marking || stage_ == Stage::hurrying ||

@@ -5,7 +5,9 @@
 //
 //   clearing    --the target has no keys in these slots--> marking
 //   marking     --the map marks the target's keys in these slots as copies--> copying
-//   copying     --all keys are copied and compared, except for the latest writes--> hurrying
+//   copying     --all keys are copied and compared, except for the latest writes--> securing
+//   securing    --the target's group has secured and saved them--> following
+//   following   --only the latest writes are missing again--> hurrying
 //   hurrying    --all clients poll for new maps without delay--> closing
 //   closing     --no client uses the slots any more--> draining
 //   draining    --the last write has arrived--> confirming
@@ -43,6 +45,7 @@ enum class MapChange : std::uint8_t { begin, hurry, close, move };
 struct Arrived {};  // in response to Clear: an earlier attempt did succeed
 struct Cleared {};
 struct Copied {};
+struct Secured {};
 struct Published {  // the source and the target have the new map
   std::uint64_t version = 0;
 };
@@ -57,7 +60,7 @@ struct Failed {
   bool is_waiting = false;  // waiting for a new primary, which does not count as a try
 };
 using Event =
-    std::variant<Arrived, Cleared, Copied, Published, Clients, Drained, Confirmed, Failed>;
+    std::variant<Arrived, Cleared, Copied, Secured, Published, Clients, Drained, Confirmed, Failed>;
 
 // ---- Actions.
 struct Clear {};  // delete what an earlier attempt has left at the target
@@ -65,13 +68,14 @@ struct Publish {
   MapChange change;
 };
 struct Copy {};
+struct Secure {};  // wait until the target's group holds the keys as safely as its own
 struct AskClients {
   bool unblocks = false;  // also unblock clients that wait for an element at the source
 };
 struct Mark {};     // report when all writes so far have reached the target
 struct Confirm {};  // wait until a replica of the target, if any, has them too
 struct Stop {};     // this attempt is over; reopen the slots
-using Action = std::variant<Clear, Publish, Copy, AskClients, Mark, Confirm, Stop>;
+using Action = std::variant<Clear, Publish, Copy, Secure, AskClients, Mark, Confirm, Stop>;
 using Actions = std::vector<Action>;
 
 class SlotTransfer {
@@ -96,6 +100,8 @@ class SlotTransfer {
     clearing,
     marking,
     copying,
+    securing,
+    following,
     hurrying,
     closing,
     draining,

@@ -220,6 +220,13 @@ class Mover : public std::enable_shared_from_this<Mover> {
                      },
                      [&](const Publish& a) { publish(a.change); },
                      [&](const Copy&) { copy(); },
+                     [&](const Secure&) {
+                       if (world_.rng.chance(0.1)) return tell(Failed{"no snapshot"});
+                       tell(Secured{});
+                       world_.after(100ms, [self = shared_from_this(), attempt = attempt_] {
+                         if (self->attempt_ == attempt) self->tell(Copied{});
+                       });
+                     },
                      [&](const AskClients&) {
                        const Server& source = servers_[1 - to_];
                        source.map.version == 0 ? tell(Failed{"no map"})
@@ -314,6 +321,7 @@ SlotTransfer run_alone(const std::function<std::optional<Event>(const Action&)>&
   for (Instant now = Instant() + 1s; now < Instant() + 600s; now += 100ms) {
     Actions actions;
     transfer.tick(now, actions);
+    transfer.on(Copied{}, now, actions);  // as the driver does while little is left to copy
     for (std::size_t i = 0; i < actions.size(); ++i)
       if (const std::optional<Event> event = respond(actions[i])) transfer.on(*event, now, actions);
   }
@@ -329,12 +337,24 @@ TEST(SlotTransfer, stops_waiting_for_a_primary) {
   EXPECT_EQ(transfer.message(), "g has no primary after 60 seconds");
 }
 
+TEST(SlotTransfer, closes_no_slot_before_the_target_has_secured_the_keys) {
+  const SlotTransfer transfer = run_alone([](const Action& action) -> std::optional<Event> {
+    if (std::holds_alternative<Clear>(action)) return Cleared{};
+    const auto* const publish = std::get_if<Publish>(&action);
+    if (publish == nullptr) return std::nullopt;
+    EXPECT_EQ(publish->change, MapChange::begin);
+    return Published{7};
+  });
+  EXPECT_EQ(transfer.end(), SlotTransfer::End::none);
+  EXPECT_EQ(transfer.message(), "waiting for the replicas and the files of the target");
+}
+
 TEST(SlotTransfer, stops_waiting_for_a_proxy_that_keeps_an_old_map) {
   int reported = 0;
   const SlotTransfer transfer = run_alone([&](const Action& action) -> std::optional<Event> {
     if (std::holds_alternative<Clear>(action)) return Cleared{};
     if (std::holds_alternative<Publish>(action)) return Published{7};
-    if (std::holds_alternative<Copy>(action)) return Copied{};
+    if (std::holds_alternative<Secure>(action)) return Secured{};
     if (!std::holds_alternative<AskClients>(action)) return std::nullopt;
     return Clients{{{"client 1", "6 " + std::to_string(++reported)}}};
   });
