@@ -86,12 +86,35 @@ NextStep hand_over_shard(const View& view, const Seen& primary) {
                  {{successor->reach, {plan->steps[0].orders[0].words}}});
 }
 
+// If the new owner of slots has failed before it has saved their keys, the source writes them to a
+// file. On plain machines that file outlives its server, but the operator deletes the volume.
+bool would_lose_rescued_keys(const View& view, const Seen& leaver) {
+  return view.description.machines.empty() && !view.description.allows_eviction &&
+         !is_in_wanted_shard(view, leaver) && leaver.facts.dropped_file.contains("-slots-");
+}
+
+NextStep wait_for_saves(const View& view) {
+  for (const Seen* member : members_where(view, &Seen::is_up))
+    if (const std::string why =
+            operations::awaited_save(member->name, member->facts, !member->is_wanted);
+        !why.empty())
+      return make_step(Step::Kind::wait, "Waiting to remove servers: {}.", why);
+  for (const Seen* member : members_where(view, &Seen::is_up))
+    if (would_lose_rescued_keys(view, *member))
+      return make_step(Step::Kind::blocked,
+                       "{} has moved keys in {} that their new owner may lack. Restore the missing "
+                       "ones and delete that file, or give it up with {}.",
+                       member->name, member->facts.dropped_file, consent_of(view));
+  return std::nullopt;
+}
+
 // The last leaver goes first, because a StatefulSet can only shrink from its end. A shard that
 // stays must forget each voter before it loses the next one.
 NextStep reshape_cluster(const View& view) {
   if (NextStep step = wait_for_exports(view)) return step;
   if (NextStep step = move_slots(view)) return step;
   const auto leavers = members_where(view, [](const Seen& member) { return !member.is_wanted; });
+  if (NextStep step = leavers.empty() ? std::nullopt : wait_for_saves(view)) return step;
   for (auto leaver = leavers.rbegin(); leaver != leavers.rend(); ++leaver)
     if (!is_in_wanted_shard(view, **leaver)) return removal_of(**leaver);
   // The id of a leaver that does not answer is unknown, so it would be mistaken for a ghost.

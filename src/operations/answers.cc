@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "base/host_port.h"
 #include "base/number.h"
 #include "resp/info_text.h"
@@ -97,6 +98,8 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "quorum_self") facts.voter = value;
   if (name == "quorum_members") facts.voters = value;
   if (name == "quorum_complete") facts.is_complete = value == "1";
+  if (name == "cluster_slots_unsaved") facts.unsaved_slots = number_of(value);
+  if (name == "cluster_slots_kept") facts.kept_slots = number_of(value);
   if (name == "active_site") facts.site = value;
   if (info_index(name, "active_peer"))
     facts.sites.push_back({.name = std::string(info_item(value, "name")),
@@ -259,6 +262,16 @@ bool concerns_login(Bytes error) {
   constexpr Bytes kSigns[] = {"NOAUTH", "WRONGPASS", "NOPERM", "AUTH: ERR", "ERR unknown"};
   return !error.contains(kNoRoomForClients) &&
          std::ranges::any_of(kSigns, [&](Bytes sign) { return error.contains(sign); });
+}
+
+std::string awaited_save(Bytes name, const Facts& facts, bool is_leaver) {
+  if (is_leaver && facts.kept_slots > 0)
+    return fmt::format("{} may have the only saved copy of {} that it has moved away", name,
+                       counted(facts.kept_slots, "slot"));
+  if (facts.unsaved_slots == 0) return "";
+  return fmt::format("{} has not saved the keys of {} that it has received{}", name,
+                     counted(facts.unsaved_slots, "slot"),
+                     facts.disk_error.empty() ? "" : ", and " + facts.disk_error);
 }
 
 std::vector<std::string> words_in(Bytes text) {

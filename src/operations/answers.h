@@ -68,6 +68,8 @@ struct Facts {
   bool delays_writes = false;      // no replica is within that bound
   bool needs_lease = false;        // it accepts writes only while most of its Sentinels answer
   bool lacks_lease = false;
+  std::int64_t unsaved_slots = 0;  // their keys have been moved here, and are not in its files yet
+  std::int64_t kept_slots = 0;     // it has moved them away, but may have their only saved copy
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
   std::int64_t machine_memory = 0;
@@ -89,6 +91,10 @@ struct Facts {
   const LinkError* link_error(Bytes peer) const;  // null if there is none
 };
 Facts read_info(Bytes text);
+// Returns why the server `name` keeps a cluster from removing servers, or an empty text. The source
+// of a move may go only when the keys are saved
+// (docs/decisions/0078-one-rule-for-handing-data-over.md).
+std::string awaited_save(Bytes name, const Facts& facts, bool is_leaver);
 // Splits a list at blanks and commas.
 std::vector<std::string> words_in(Bytes text);
 

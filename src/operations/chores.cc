@@ -57,9 +57,19 @@ std::string copy_effect(const Survey& survey, const std::string& primary) {
       counted(survey.nodes().at(primary).facts.keys, "key"), primary);
 }
 
+// A server that has given its slots away keeps their keys until the new owners have saved them.
+Result<> check_saves(const Survey& survey, const std::string& leaver) {
+  for (const auto& [address, node] : survey.nodes())
+    if (const std::string why = awaited_save(address, node.facts, address == leaver);
+        node.is_up() && !why.empty())
+      return fail(why + "; try again when the moved keys are saved");
+  return {};
+}
+
 Result<> check_leaver(const Survey& survey, const std::string& address, const Group& group) {
   const Node& node = survey.nodes().at(address);
   const bool is_cluster = survey.kind() == Survey::Kind::cluster;
+  TRY_DO(check_saves(survey, address));
   if (is_cluster && group.slots.empty() && group.nodes.size() == 1) return {};
   if (address == group.primary || (node.is_up() && !node.facts.is_replica))
     return fail(address + " is a primary");

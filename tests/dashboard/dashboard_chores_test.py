@@ -2,6 +2,9 @@
 import json
 import shutil
 
+from cluster.cluster_disk_test import KEY, start_saved
+from cluster.kept_keys_test import break_saves, mend_saves
+from cluster.slot_migration_test import move, wait_over
 from dashboard.dashboard_operations_test import (carry_out, jobs, start_cluster_page, wait_job,
                                                  wait_roles)
 from lib.cluster import make_cluster, table
@@ -102,6 +105,20 @@ def test_a_replica_that_may_not_synchronise_is_left_as_it_was(nodes: Nodes):
 
 def empty_node(nodes: Nodes) -> Node:
     return nodes.banyan(cluster_enabled="yes", cluster_node_timeout=1000)
+
+
+def test_an_emptied_shard_stays_until_its_keys_are_saved_elsewhere(nodes: Nodes):
+    source, target = start_saved(nodes, cluster_allow_replica_migration="no")
+    page = start_cluster_page(nodes, target)
+    break_saves(target)
+    move(source, target, 0, 8191)
+    wait_over(source)
+    wait_until(lambda: "moved keys are saved" in
+               refusal(page, "/api/nodes/remove", node=source.address), "it says why", 30)
+    mend_saves(target)
+    wait_until(lambda: page.fetch("/api/nodes/remove", body={"node": source.address})[0] == 200,
+               "the target has saved them", 30)
+    assert KEY.encode() in (target.folder / "dump.rdb").read_bytes()
 
 
 def test_a_replica_joins_a_cluster_and_leaves(nodes: Nodes):

@@ -1,4 +1,5 @@
 """Changes of a description that could cost keys or writes."""
+import signal
 import time
 
 from deploy.deploy_test import HOSTS, Shop
@@ -106,6 +107,29 @@ def test_other_copies_only_add_or_only_remove_servers(nodes: Nodes):
         assert shop.apply().startswith("Nothing differs")
         said = shop.roll_out(copies=2)
         assert said.count("  Remove ") == 3 and "Join" not in said
+
+
+def test_a_shard_is_removed_only_when_its_keys_are_saved_elsewhere(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=1, shards=4, settings={"appendonly": "no"}) as shop:
+        shop.roll_out()
+        *stayers, last = primaries(shop)
+        fill(shop, last, tags_of(shop, last), 10)
+        before = count_keys(shop)
+        for unit in stayers:
+            shop.call(unit, "CONFIG", "SET", "rdb-key-save-delay", 1_000_000)
+        shop.edit(shards=3).install()
+        wait_until(lambda: "has not saved the keys" in
+                   shop.run("apply", "--yes", "--timeout", "2", code=1), "it waits", 40)
+        assert len(shop.servers()) == 4
+        for unit in stayers:
+            shop.call(unit, "CONFIG", "SET", "rdb-key-save-delay", 0)
+        shop.apply()
+        wait_until(lambda: len(shop.servers()) == 3, "the last shard has ended")
+        for unit in stayers:
+            unit.stop(signal.SIGKILL)
+        for unit in stayers:
+            unit.start(shop.programs)
+        wait_until(lambda: count_keys(shop) == before, "all keys are loaded", 30)
 
 
 def test_a_shard_returns_right_after_it_was_removed(nodes: Nodes):

@@ -113,7 +113,17 @@ std::string cpu_info(Node& node) {
 }
 
 std::string cluster_info(Node& node) {
-  return fmt::format("cluster_enabled:{}\r\n", node.settings().cluster.enabled ? 1 : 0);
+  std::string text = fmt::format("cluster_enabled:{}\r\n", node.settings().cluster.enabled ? 1 : 0);
+  const ClusterDriver* const driver = node.cluster_driver();
+  if (driver == nullptr || !driver->has_started()) return text;
+  const cluster::State& state = driver->state();
+  const cluster::SlotSet& slots = state.self().slots;
+  const LeftoverKeys& leftovers = driver->leftover_keys();
+  cluster::SlotSet kept = leftovers.departures().slots();
+  kept.add_all(state.data.departed);
+  if (state.self().is_primary()) kept.add_all(leftovers.slots().without(leftovers.sent()));
+  return text + fmt::format("cluster_slots_unsaved:{}\r\ncluster_slots_kept:{}\r\n",
+                            slots.without(state.data.saved.value_or(slots)).count(), kept.count());
 }
 
 std::string workers_info(Node& node) {

@@ -2,8 +2,7 @@
 
 #include <mutex>
 
-#include "node/cluster/slot_rescue.h"
-#include "node/replication/dropped_writes.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
@@ -130,7 +129,8 @@ void MovedKeys::close(const std::shared_ptr<Output>& output, bool is_needed) {
             "Keys that MIGRATE has moved are kept in {}, because their target may not have saved "
             "them. If they are missing, replay the file there with redis-cli --pipe.",
             name);
-        make_room_for_dropped(node_, name);
+        const Worker::Inside inside(node_.main_worker());
+        node_.replication().dropped_writes().on_file(name, 0);
       });
 }
 

@@ -2,22 +2,9 @@
 
 #include "base/amounts.h"
 #include "data/persist/rdb_file.h"
-#include "node/replication/dropped_writes.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
-
-void make_room_for_dropped(Node& node, const std::string& name) {
-  const DroppedFiles folder{node.env().files(), node.settings().persistence.directory};
-  const auto bytes_max =
-      static_cast<std::uint64_t>(node.settings().replication.dropped_writes_bytes_max);
-  const auto removed = std::make_shared<std::vector<std::string>>();
-  node.env().main_loop().offload([=] { *removed = folder.make_room(name, bytes_max); },
-                                 [&node, removed] {
-                                   for (const std::string& each : *removed)
-                                     node.logger().warning(
-                                         "Deleted {} to make room for newer dropped writes.", each);
-                                 });
-}
 
 void SlotRescue::remove(const cluster::SlotSet& slots) {
   slots_ = slots_.without(slots);
@@ -84,7 +71,7 @@ void SlotRescue::finish(const Result<>& written) {
         "Saved {} of slots that this node does not own in the snapshot {}, because their owner may "
         "lack them.",
         keys, name_);
-    make_room_for_dropped(node_, name_);
+    node_.replication().dropped_writes().on_file(name_, 0);
   } else {
     node_.logger().warning(
         "Cannot save {} of slots that this node does not own: {}. {}", keys,

@@ -11,9 +11,6 @@
 
 namespace banyan::node {
 
-// Deletes the oldest files of dropped writes, so that the new file `name` fits.
-void make_room_for_dropped(Node& node, const std::string& name);
-
 class SlotRescue {
  public:
   explicit SlotRescue(Membership& member)
