@@ -138,5 +138,21 @@ def test_only_writers_that_return_after_a_dismissal_are_sent_away(nodes: Nodes):
     assert refuses(sentinel, "SET", "k", "v") and sentinel.call("PING") == "PONG"
 
 
+def test_a_replica_that_has_not_just_led_keeps_its_writers(nodes: Nodes):
+    first, second = (nodes.banyan(repl_diskless_sync_delay=0) for _ in range(2))
+    born, moved = nodes.banyan(replicaof=[first.host, str(first.port)]), nodes.banyan()
+    born.wait_link_up()
+    moved.follow(first)
+    moved.call("REPLICAOF", second.host, second.port)
+    for replica in (born, moved):
+        replica.call("CLIENT", "KILL", "TYPE", "normal")
+    clients = [born.client(), moved.client()]
+    for client in clients:
+        wait_until(lambda: int(client.call("CLIENT", "INFO").split(b" age=")[1].split()[0]) >= 2,
+                   "the connection is old")
+        assert "READONLY" in str(client.pipeline([("SET", "k", "v")])[0])
+        assert client.call("PING") == "PONG"
+
+
 test_clients_follow_the_primary_through_the_supplied_file.limit_s = 180
 test_clients_follow_the_primary_through_a_plain_check_of_the_role.limit_s = 120

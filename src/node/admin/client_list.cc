@@ -191,8 +191,8 @@ Result<> client_kill(Call& call) {
       kill(node, dispatch::dispatcher_of(call), peer);
     }
   }
-  if (node.policy().is_replica && call.size() == 4 && equals_ignoring_case(call.arg(2), "type") &&
-      equals_ignoring_case(call.arg(3), "normal"))
+  if (node.replication().was_just_demoted() && call.size() == 4 &&
+      equals_ignoring_case(call.arg(2), "type") && equals_ignoring_case(call.arg(3), "normal"))
     node.policy().dismissed_clients_at = self->connection->worker().loop().now();
   if (call.size() > 3) {
     call.reply.integer(killed);

@@ -88,9 +88,15 @@ Result<> Replication::start() {
                          guardian_.is_restored()));
   guardian_.start(s.primary_host.empty());
   dropped_.start();
+  has_led_last_ = s.primary_host.empty() && !s.needs_quorum();
   if (!s.primary_host.empty())
     follow(replication::Address{s.primary_host, s.primary_port}, "", replication::Order::none);
   return {};
+}
+
+bool Replication::was_just_demoted() const {
+  return !has_led_last_ && demoted_at_ &&
+         node_.main_worker().loop().precise_now() - *demoted_at_ < 1min;
 }
 
 void Replication::tick() {
@@ -218,6 +224,8 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     if (was_primary && node_.log().active()) own = history_.position();
     node_.certain_replies().end();  // the voters' driver may still wait for the disk
     node_.policy().is_replica = true;
+    demoted_at_.reset();
+    if (std::exchange(has_led_last_, false)) demoted_at_ = node_.main_worker().loop().now();
     node_.policy().primary = fmt::format("{}:{}", primary.host, primary.port);
     node_.policy().link_is_up = false;
     node_.policy().refresh();
@@ -256,6 +264,7 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
     node_.aof().on_promotion();
     lease_.lead(PrimaryLease::Cause::order);
     node_.policy().is_replica = false;
+    has_led_last_ = true;
     bounded_lag_.configure();
     if (quorum_.is_on()) {
       node_.policy().standing = dispatch::Standing::leads;

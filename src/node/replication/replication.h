@@ -70,6 +70,8 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   DroppedWrites& dropped_writes() { return dropped_; }
 
   bool is_replica() const { return upstream_.link().primary().has_value(); }
+  // Whether this replica was a primary until a moment ago, so that clients may still be sent to it.
+  bool was_just_demoted() const;
   bool is_link_up() const { return upstream_.link().is_up(); }
   // What a backup program has reported last, and when.
   using BackupReport = std::optional<std::pair<BackupAges, Instant>>;
@@ -132,6 +134,8 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   Downstream downstream_{node_,
                          {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_,
                           dropped_, bounded_lag_}};
+  bool has_led_last_ = false;          // it has led since it last followed; a voter may do neither
+  std::optional<Instant> demoted_at_;  // empty once it has moved on to a further primary
   bool is_from_aof_ = false;
   bool wants_compression_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
