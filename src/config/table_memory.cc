@@ -100,7 +100,8 @@ constexpr Setting kTable[] = {
     {.name = "activedefrag",
      .kind = boolean<In<&Memory::active_defrag>>(),
      .summary = "Moves data out of memory pages that are only partly in use, so that those pages "
-                "can be returned to the kernel."},
+                "can be returned to the kernel. A server that nears its `memory-budget` does this "
+                "even with `no`."},
     {.name = "active-defrag-cycle-us",
      .kind = integer<In<&Memory::defrag_slice>>(0, 100'000),
      .summary =

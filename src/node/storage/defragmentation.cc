@@ -38,8 +38,16 @@ bool Defragmentation::must_wait() const {
   return node_.policy().loading || node_.keyspace().snapshots().is_walking();
 }
 
+bool Defragmentation::is_needed_for_budget(const ProcessStats& memory) const {
+  const auto waste = static_cast<std::int64_t>(waste_of(memory));
+  return node_.eviction().guard().is_short() &&
+         waste >= std::max(kUnavoidableWaste, node_.eviction().budget().total / 100);
+}
+
 void Defragmentation::tick() {
-  if (mover_ == nullptr || !node_.settings().memory.active_defrag) return stop();
+  const bool may_run = node_.settings().memory.active_defrag || is_for_budget_ ||
+                       node_.eviction().guard().is_short();
+  if (mover_ == nullptr || !may_run) return stop();
   if (must_wait()) return;
   if (node_.env().main_loop().now() >= next_look_) look();
   if (pass_ && next_slice_ == TimerId::none) run_slice();
@@ -49,20 +57,20 @@ void Defragmentation::look() {
   const Instant now = node_.env().main_loop().now();
   next_look_ = now + kLookPeriod;
   const ProcessStats memory = node_.env().process_stats();
-  // Without a limit, waste must still not keep the process at the end of its budget.
-  const Eviction& eviction = node_.eviction();
-  const MemoryBudget& budget = eviction.budget();
-  const int wanted = defrag_effort(
-      node_.settings().memory, memory,
-      budget.limit == 0 && eviction.guard().is_short() ? budget.for_data() : budget.limit);
+  const config::Memory& settings = node_.settings().memory;
+  const bool is_needed = is_needed_for_budget(memory);
+  int wanted = is_needed ? std::max(settings.defrag_cycle_min, settings.defrag_cycle_max) : 0;
+  if (!is_needed && settings.active_defrag)
+    wanted = defrag_effort(settings, memory, node_.eviction().budget().limit);
   if (!pass_) {
     if (wanted == 0 || (now < futile_until_ && waste_of(memory) <= futile_waste_)) return;
     pass_.emplace(node_.keyspace(), *mover_, keys_);
     began_ = now;
     waste_before_ = waste_of(memory);
   }
+  is_for_budget_ |= is_needed;
   // A pass does not slow down as it succeeds, unless the operator lowers the limit.
-  effort_ = std::max(std::min(effort_, node_.settings().memory.defrag_cycle_max), wanted);
+  effort_ = std::max(std::min(effort_, settings.defrag_cycle_max), wanted);
 }
 
 void Defragmentation::run_slice() {
@@ -102,6 +110,7 @@ void Defragmentation::stop() {
   total_ += running_for();
   pass_.reset();
   effort_ = 0;
+  is_for_budget_ = false;
 }
 
 Duration Defragmentation::running_for() const {

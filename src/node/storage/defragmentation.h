@@ -1,5 +1,6 @@
 // Defragmentation: decides when a DefragPass runs, and runs it in slices between the main worker's
-// clients (`activedefrag`).
+// clients (`activedefrag`). While the memory of the process is short (memory_guard.h), it runs
+// whatever the settings say, because nothing else turns deleted data into room for new ones.
 //
 // Vocabulary   *Waste* is the free room in pages that the allocator cannot give back because they
 //              are partly in use. The *effort* is the share of the main worker's time, in per cent.
@@ -30,6 +31,7 @@ class Defragmentation {
 
  private:
   bool must_wait() const;
+  bool is_needed_for_budget(const ProcessStats& memory) const;
   void look();
   void run_slice();
   void end_pass();
@@ -39,6 +41,7 @@ class Defragmentation {
   BlockMover* const mover_;  // null: the allocator does not support it
   std::optional<store::DefragPass> pass_;
   int effort_ = 0;
+  bool is_for_budget_ = false;  // the pass goes on to its end even with `activedefrag no`
   Instant began_{}, next_look_{};
   std::uint64_t waste_before_ = 0;  // when the pass began
   // Passes that achieve little are repeated only for more waste than they left, or after a while.
