@@ -98,8 +98,8 @@ constexpr Setting kTable[] = {
     {.name = "disable-thp",
      .kind = boolean<In<&Process::disable_transparent_huge_pages>>(),
      .flags = Flag::immutable,
-     .summary = "Uses transparent huge pages only for the data that is loaded at startup. With "
-                "`no`, they are used for all data."},
+     .summary = "Uses transparent huge pages only for the data that is loaded at startup, if the "
+                "memory budget is at least 1 GB. With `no`, they are used for all data."},
     {.name = "jemalloc-bg-thread",
      .kind = boolean<In<&Process::jemalloc_background_thread>>(),
      .summary = "Returns freed memory to the system in the background. With `no`, memory is "

@@ -234,7 +234,8 @@ void ActiveSite::write_slots() {
 Result<> ActiveSite::check_export() {
   if (!is_on()) return {};
   const std::size_t bytes = data().site().journal().section_bytes();
-  if (bytes <= std::max(data().disk().shelf()->limit(), SiteData::kSpareBytes)) return {};
+  const auto backlog = static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes);
+  if (bytes <= std::max(backlog, SiteData::kSpareBytes)) return {};
   return fail(
       fmt::format("The source keeps {} bytes of writes for other sites, which is more than "
                   "active-backlog-size. Move the slots when those sites have caught up.",

@@ -1,12 +1,29 @@
 #include "node/active/site_disk.h"
 
 #include "node/clients/worker.h"
+#include "node/storage/eviction.h"
 
 namespace banyan::node {
+namespace {
+
+// The journal must not take the memory that the writes of clients need. Within a budget, it gets
+// what the other users leave, as data in transit do.
+std::size_t memory_for_journal(Node& node, const active::Shelf& shelf) {
+  const std::int64_t wanted = node.settings().replication.active_backlog_bytes;
+  const Eviction& eviction = node.eviction();
+  if (!eviction.guard().is_on()) return static_cast<std::size_t>(wanted);
+  const std::int64_t others = static_cast<std::int64_t>(node.env().allocated_bytes()) -
+                              static_cast<std::int64_t>(shelf.heap_bytes());
+  const std::int64_t spare = eviction.guard().is_short() ? 0 : eviction.budget().spare(others);
+  return static_cast<std::size_t>(
+      std::min(wanted, std::max(spare, eviction.budget().transit_min())));
+}
+
+}  // namespace
 
 SiteDisk::SiteDisk(Node& node) : node_(node) {
   thread_.start("journal");
-  shelf_->set_limit(static_cast<std::size_t>(node.settings().replication.active_backlog_bytes));
+  shelf_->set_limit(memory_for_journal(node, *shelf_));
 }
 
 bool SiteDisk::may_move() const {
@@ -64,7 +81,7 @@ void SiteDisk::catch_up(std::size_t other_bytes) {
 }
 
 void SiteDisk::tick() {
-  shelf_->set_limit(static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes));
+  shelf_->set_limit(memory_for_journal(node_, *shelf_));
   shelf_->sweep();
   if (active::Volumes idle = shelf_->take_idle(); !idle.empty())
     thread_.offload(

@@ -8,6 +8,19 @@
 #include "node/storage/stream_databases.h"
 
 namespace banyan::node {
+namespace {
+
+// Returns what the process would take without data, while it loads a snapshot.
+std::int64_t program_bytes(Node& node) {
+  constexpr std::int64_t kLoadingBytes = 5 * 1024 * 1024;  // buffers, and the allocator's own
+  const ProcessStats memory = node.env().process_stats();
+  if (memory.resident_bytes <= memory.allocator_resident_bytes) return 0;  // it cannot be told
+  return static_cast<std::int64_t>(memory.resident_bytes - memory.allocator_resident_bytes +
+                                   node.metrics().startup_bytes()) +
+         kLoadingBytes;
+}
+
+}  // namespace
 
 IncomingSnapshot::IncomingSnapshot(Node& node, const DataLoader::Options& options, bool may_fit)
     : node_(node),
@@ -15,6 +28,7 @@ IncomingSnapshot::IncomingSnapshot(Node& node, const DataLoader::Options& option
       options_(options),
       old_bytes_(static_cast<std::int64_t>(node.env().allocated_bytes()) -
                  static_cast<std::int64_t>(node.metrics().startup_bytes())),
+      program_bytes_(program_bytes(node)),
       may_fit_(may_fit) {
   begin_pass();
   loader_->ask_at_first_key([this](auto announced) { return choose_way(announced); });
@@ -73,7 +87,7 @@ Result<> IncomingSnapshot::check_budget() const {
                                                loader_->keys_seen() * kTableBytesPerKey)
                    : static_cast<std::int64_t>(node_.env().allocated_bytes()) - old_bytes_;
   const MemoryBudget& budget = node_.eviction().budget();
-  if (budget.can_hold(needed)) return {};
+  if (budget.can_hold(needed, program_bytes_)) return {};
   return fail(fmt::format("its data alone need more than the memory-budget of {} leaves for them",
                           memory_text(budget.total)));
 }

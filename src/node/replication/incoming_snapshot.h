@@ -63,7 +63,7 @@ class IncomingSnapshot {
   Node& node_;
   Transit& transit_;
   const DataLoader::Options options_;
-  const std::int64_t old_bytes_;
+  const std::int64_t old_bytes_, program_bytes_;
   const bool may_fit_;
   Way way_ = Way::undecided;
   std::unique_ptr<DataLoader> loader_;

@@ -17,6 +17,16 @@ namespace {
 // A loading thread offers its processor to other programs about every 100 µs.
 constexpr std::size_t kKeysPerTurn = 256, kLocksPerTurn = 8;
 
+// Returns the memory that an entry takes, which was made since `thread` counted `before`. The
+// entry's own figure leaves out what the allocator rounds up, which can be a quarter.
+std::size_t measured_bytes(const store::Entry& entry, const ThreadMemory& thread,
+                           std::int64_t before) {
+  constexpr std::size_t kPaddedFrom = 16 * 1024, kPadding = 4096;  // as jemalloc does
+  if (!thread.is_counted()) return entry.memory_bytes();
+  const auto bytes = static_cast<std::size_t>(std::max<std::int64_t>(thread.bytes() - before, 0));
+  return bytes + (bytes >= kPaddedFrom ? kPadding : 0);
+}
+
 }  // namespace
 
 EntryMaker::EntryMaker(const store::Keyspace& keyspace, const Options& options)
@@ -178,6 +188,9 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
                                   .now = options_.now,
                                   .keep_expired = options_.keep_expired,
                                   .remark = &remark};
+  const ThreadMemory thread =
+      only_checks_ && options_.env != nullptr ? options_.env->thread_memory() : ThreadMemory();
+  const std::int64_t before = thread.bytes();
   TRY(store::Entry * entry, persist::load_value(reader, key.type, key.key, load));
   if (!remark.empty()) [[unlikely]]
     figures.corrected.push_back(fmt::format("{}: {}", key.key.substr(0, 128), remark));
@@ -198,7 +211,7 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
   } else if (key.meta.idle_seconds) {
     entry->set_access(clock - static_cast<std::uint32_t>(*key.meta.idle_seconds));
   }
-  if (only_checks_) figures.checked_bytes += entry->memory_bytes();
+  if (only_checks_) figures.checked_bytes += measured_bytes(*entry, thread, before);
   const store::Key place = keyspace_.key(entry->key());
   run.made[place.table % kLocks].push_back({entry, item.database, place});
   return {};

@@ -43,6 +43,7 @@ class EntryMaker {
     UnixMs now = 0;
     values::EncodingLimits limits = {};
     std::vector<Loop*> helpers = {};
+    Env* env = nullptr;  // whose allocator measures the entries that are only checked
   };
   using ExpiredKey = node::ExpiredKey;
   struct Figures {

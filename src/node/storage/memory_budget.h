@@ -30,10 +30,15 @@ struct MemoryBudget {
   std::int64_t spare(std::int64_t used) const {
     return (total / 100 * 85 - std::min(kProgramBytes * 3 / 4, total / 4)) / 11 * 10 - used;
   }
-  // Whether a process with `data` bytes can exist at all, without any margin.
-  bool can_hold(std::int64_t data) const {
-    return data + data / 32 + std::min(kProgramBytes * 3 / 4, total / 4) <= total;
+  // Whether a process with `data` bytes can exist at all, without any margin. `program` is what the
+  // process is known to take without any data.
+  bool can_hold(std::int64_t data, std::int64_t program) const {
+    return data + data / 32 + std::max(program, std::min(kProgramBytes * 3 / 4, total / 4)) <=
+           total;
   }
+  // Each arena of the allocator leaves parts of several huge pages unused, which comes to 10 to 30
+  // MB. The allocator does not know that they are resident, and so never returns them.
+  bool has_room_for_huge_pages() const { return total >= 32 * kProgramBytes; }
   // What data in transit may hold even if nothing is spare.
   std::int64_t transit_min() const { return std::max<std::int64_t>(total / 32, 2L * 1024 * 1024); }
 };

@@ -1,4 +1,5 @@
 // banyan-server, and banyan-sentinel, which is a link to it.
+#include "os/process.h"
 #include "programs/server/run.h"
 
 // What jemalloc takes from the kernel may be huge pages, where the process allows them (Service).
@@ -6,4 +7,7 @@ extern "C" {
 const char* malloc_conf = "thp:always";
 }
 
-int main(int argc, char** argv) { return banyan::server::run_program({argv, argv + argc}); }
+int main(int argc, char** argv) {
+  banyan::os::allow_huge_pages(false);  // before any thread has touched its memory
+  return banyan::server::run_program({argv, argv + argc});
+}

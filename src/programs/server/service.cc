@@ -81,7 +81,6 @@ Service::Service(net::KernelEnv& env, Server& server)
       server_(server),
       supervisor_(supervisor_of(server.settings().process)),
       threads_(std::make_shared<std::vector<std::atomic<int>>>(server.workers().size())) {
-  os::allow_huge_pages(false);
   set_memory_threads();
   copy_log();
   prepare_report();
@@ -127,7 +126,8 @@ Result<> Service::on_phase(Phase phase) {
       follow_container();
       tell_supervisor("STATUS=Banyan is loading...\n");
       env_.main_loop().post([this] { ask_for_patience(); });  // when it knows whether it loads
-      os::allow_huge_pages(true);                             // for loading: no client waits yet
+      // They speed up the loading, and no client waits yet.
+      os::allow_huge_pages(server_.eviction().budget().has_room_for_huge_pages());
       break;
     case Phase::ready:
       os::allow_huge_pages(!server_.settings().process.disable_transparent_huge_pages);
