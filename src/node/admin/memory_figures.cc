@@ -77,7 +77,8 @@ MemoryFigures memory_figures(Node& node) {
   figures.replicas = node.replication().replicas().all().size();
   figures.backlog = figures.replicas == 0 ? figures.replication_buffers
                                           : std::min(figures.replication_buffers, backlog_size);
-  figures.clients_replicas = figures.replication_buffers - figures.backlog;
+  figures.compressors = node.eviction().compressors()->bytes();
+  figures.clients_replicas = figures.replication_buffers - figures.backlog + figures.compressors;
   for (const auto& worker : node.workers()) {
     const ClientCensus::Totals clients = worker->census().count();
     figures.clients += worker->connections().size();
@@ -174,7 +175,7 @@ std::string ratio_lines(const MemoryFigures& m) {
 std::string memory_info(Node& node) {
   const MemoryFigures m = memory_figures(node);
   return used_lines(m) + script_lines(node, m) + limit_lines(node.settings(), m.limit) +
-         budget_lines(node) + ratio_lines(m) +
+         budget_lines(node) + memory_holder_lines(node, m) + ratio_lines(m) +
          fmt::format(
              "mem_not_counted_for_evict:{}\r\nmem_replication_backlog:{}\r\n"
              "mem_total_replication_buffers:{}\r\nmem_clients_slaves:{}\r\n"

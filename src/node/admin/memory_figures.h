@@ -22,6 +22,7 @@ struct MemoryFigures {
   std::uint64_t clients_shared = 0;  // of clients_normal: values that are sent without a copy
   std::uint64_t aof_buffer = 0, cluster_links = 0;
   std::uint64_t transfers = 0, tracking = 0, receipts = 0, site = 0;
+  std::uint64_t compressors = 0;             // of clients_replicas
   std::uint64_t scripts = 0, functions = 0;  // their texts
   std::uint64_t limit = 0;                   // maxmemory; 0: none
   std::uint64_t not_counted = 0;             // for that limit
@@ -53,6 +54,8 @@ struct MemoryFigures {
 };
 
 MemoryFigures memory_figures(Node& node);
+// Returns the lines of INFO that say what fills a full server; none while it has room.
+std::string memory_holder_lines(Node& node, const MemoryFigures& figures);  // memory_holders.cc
 
 // "1.50M", "12.00K", "512B".
 std::string human_bytes(std::uint64_t bytes);

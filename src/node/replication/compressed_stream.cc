@@ -51,8 +51,10 @@ class WrappedStream : public Stream, protected StreamHandler {
 
 class CompressingStream final : public WrappedStream {
  public:
-  explicit CompressingStream(CompressedLink link)
-      : WrappedStream(std::move(link)), unsent_(std::string(kCompressionMark) + "\r\n") {
+  CompressingStream(CompressedLink link, CompressorAccount account)
+      : WrappedStream(std::move(link)),
+        account_(std::move(account)),
+        unsent_(std::string(kCompressionMark) + "\r\n") {
     constexpr int kFastestLevel = 1;
     CHECK(context_ != nullptr);
     CHECK(!ZSTD_isError(
@@ -63,12 +65,14 @@ class CompressingStream final : public WrappedStream {
     constexpr std::size_t kAtOnceMax = 128UL * 1024;  // takes about 0.3 ms
     if (const IoResult sent = send(); sent.status != IoResult::Status::ok) return sent;
     std::size_t taken = 0;
-    for (const Bytes piece : pieces) {
-      const Bytes part = piece.substr(0, kAtOnceMax - taken);
-      compress(part, ZSTD_e_continue);
-      taken += part.size();
-    }
-    compress({}, ZSTD_e_flush);
+    account_.charge.measure(account_.thread, [&] {
+      for (const Bytes piece : pieces) {
+        const Bytes part = piece.substr(0, kAtOnceMax - taken);
+        compress(part, ZSTD_e_continue);
+        taken += part.size();
+      }
+      compress({}, ZSTD_e_flush);
+    });
     const IoResult sent = send();
     const bool has_failed =
         sent.status != IoResult::Status::ok && sent.status != IoResult::Status::would_block;
@@ -108,6 +112,7 @@ class CompressingStream final : public WrappedStream {
     if (send().status != IoResult::Status::would_block && is_watched_) handler_->on_writable();
   }
 
+  CompressorAccount account_;
   std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context_{ZSTD_createCCtx(), ZSTD_freeCCtx};
   std::string unsent_;
   bool is_watched_ = false, is_blocked_ = false;
@@ -176,8 +181,8 @@ class DecompressingStream final : public WrappedStream {
 
 }  // namespace
 
-std::unique_ptr<Stream> compress_writes(CompressedLink link) {
-  return std::make_unique<CompressingStream>(std::move(link));
+std::unique_ptr<Stream> compress_writes(CompressedLink link, CompressorAccount account) {
+  return std::make_unique<CompressingStream>(std::move(link), std::move(account));
 }
 
 std::unique_ptr<Stream> decompress_reads(CompressedLink link, Bytes received) {

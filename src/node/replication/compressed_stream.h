@@ -12,6 +12,7 @@
 #include <string>
 
 #include "base/env.h"
+#include "data/store/transfer_memory.h"
 
 namespace banyan::node {
 
@@ -26,8 +27,14 @@ struct CompressedLink {
   std::uint64_t& wire_bytes;
 };
 
+// A compressor takes about 1.5 MB, which are charged here. `thread` is that of the loop.
+struct CompressorAccount {
+  store::Charge charge;
+  ThreadMemory thread;
+};
+
 // Sends the mark, and compresses what is written.
-std::unique_ptr<Stream> compress_writes(CompressedLink link);
+std::unique_ptr<Stream> compress_writes(CompressedLink link, CompressorAccount account);
 // `received` is what has been read behind the mark.
 std::unique_ptr<Stream> decompress_reads(CompressedLink link, Bytes received);
 

@@ -1,6 +1,7 @@
 #include "node/replication/data_exchange.h"
 
 #include "node/clients/durability.h"
+#include "node/clients/metrics.h"
 #include "node/clients/worker.h"
 #include "node/log/log_history.h"
 #include "node/storage/persistence.h"
@@ -8,7 +9,8 @@
 
 namespace banyan::node {
 
-void DataExchange::adopt(DataLoader& loader, const std::optional<replication::Position>& position) {
+void DataExchange::adopt(DataLoader& loader, std::int64_t old_bytes,
+                         const std::optional<replication::Position>& position) {
   node_.durability().on_new_data();
   node_.persistence().on_new_data();
   dispatch::Dispatcher& dispatcher = node_.main_worker().dispatcher();
@@ -26,7 +28,13 @@ void DataExchange::adopt(DataLoader& loader, const std::optional<replication::Po
     node_.log_history().inherit(loader.origin().ancestry, loader.origin().last_write);
   });
   if (loader.origin().is_of_luajit) warn_of_changed_results(node_);
-  node_.env().main_loop().offload([old] { old->clear(); }, [] {});
+  node_.metrics().bytes_to_free += old_bytes;
+  node_.env().main_loop().offload(
+      [old, old_bytes, &metrics = node_.metrics()] {
+        old->clear();
+        metrics.bytes_to_free -= old_bytes;
+      },
+      [] {});
 }
 
 void DataExchange::drop_old_data(Task then) {

@@ -16,7 +16,10 @@ class DataExchange {
  public:
   explicit DataExchange(Node& node) : node_(node) {}
 
-  void adopt(DataLoader& loader, const std::optional<replication::Position>& position);
+  // The `old_bytes` of the replaced data do not count for maxmemory while they are being freed,
+  // because this node may be promoted at once.
+  void adopt(DataLoader& loader, std::int64_t old_bytes,
+             const std::optional<replication::Position>& position);
   // Calls `then` when the memory of the old data is free.
   void drop_old_data(Task then);
   // No snapshot is being loaded any more, so clients are served again.

@@ -4,7 +4,6 @@
 
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
-#include "node/replication/compressed_stream.h"
 
 namespace banyan::node {
 
@@ -17,7 +16,7 @@ constexpr std::size_t kRequestBytesMax = 64 * 1024;  // a replica says little
 }  // namespace
 
 Feed::Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, LogOnDisk& disk,
-           FeedOwner& owner, Connection::Handover client)
+           FeedOwner& owner, Connection::Handover client, CompressorAccount account)
     : id_(id),
       worker_(worker),
       logger_(logger),
@@ -31,7 +30,8 @@ Feed::Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, LogO
   session_.kind = commands::SessionKind::replica;
   stream_->attach(worker_.loop(), *this);
   if (core_->profile().capa_zstd)
-    stream_ = compress_writes({std::move(stream_), worker_.loop(), *this, bytes_out_});
+    stream_ = compress_writes({std::move(stream_), worker_.loop(), *this, bytes_out_},
+                              std::move(account));
 }
 
 std::string Feed::describe(Instant now) const {

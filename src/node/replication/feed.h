@@ -12,6 +12,7 @@
 
 #include "data/log/reader.h"
 #include "node/clients/connection.h"
+#include "node/replication/compressed_stream.h"
 #include "node/replication/log_on_disk.h"
 #include "node/storage/rdb_walk.h"
 #include "protocols/replication/replica_feed.h"
@@ -39,7 +40,7 @@ class FeedOwner {
 class Feed final : private StreamHandler, public RdbTarget {
  public:
   Feed(std::uint64_t id, Worker& worker, Logger& logger, log::Log& log, LogOnDisk& disk,
-       FeedOwner& owner, Connection::Handover client);
+       FeedOwner& owner, Connection::Handover client, CompressorAccount account);
 
   std::uint64_t id() const { return id_; }
   const replication::ReplicaFeed& core() const { return *core_; }

@@ -9,6 +9,7 @@
 // Failure      Any error ends the snapshot. Before begin_loading(), the old data are untouched.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <string>
@@ -39,6 +40,10 @@ class IncomingSnapshot {
   void begin_loading();
   Result<bool> load_some();  // returns true after the last bytes
   Instant loading_since() const { return loading_since_; }
+  // About how much memory the old data take that are still there when the new ones replace them.
+  std::int64_t replaced_bytes() const {
+    return is_spooled() ? 0 : std::max<std::int64_t>(old_bytes_, 0);
+  }
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t bytes_loaded() const { return bytes_loaded_; }
 

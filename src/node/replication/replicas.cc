@@ -5,6 +5,7 @@
 #include "data/store/recent_rarities.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
+#include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 #include "protocols/replication/primary_clock.h"
 
@@ -25,8 +26,11 @@ Replicas::~Replicas() {
 Feed& Replicas::add(FeedOwner& owner, Connection::Handover client) {
   client.stream->set_no_delay(!node_.settings().replication.disable_tcp_nodelay);
   const std::uint64_t id = ++last_id_;
-  auto owned = std::make_unique<Feed>(id, node_.main_worker(), node_.logger(), node_.log(),
-                                      lagging_.disk(), owner, std::move(client));
+  CompressorAccount account{store::Charge(node_.eviction().compressors()),
+                            node_.env().thread_memory()};
+  auto owned =
+      std::make_unique<Feed>(id, node_.main_worker(), node_.logger(), node_.log(), lagging_.disk(),
+                             owner, std::move(client), std::move(account));
   Feed& added = *owned;
   feeds_.emplace(id, std::move(owned));
   for (const auto& [other_id, other] : feeds_)

@@ -316,10 +316,10 @@ replication::failover::View Replication::view() const {
 
 // --- The link to our primary.
 
-void Replication::adopt_snapshot(DataLoader& loader,
+void Replication::adopt_snapshot(DataLoader& loader, std::int64_t old_bytes,
                                  const std::optional<replication::Position>& position) {
   replicas_.close_all("the replication history has changed");
-  exchange_.adopt(loader, position);
+  exchange_.adopt(loader, old_bytes, position);
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(quorum::epoch_of(position->replid));
 }

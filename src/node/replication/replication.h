@@ -81,7 +81,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
 
  private:
   // UpstreamOwner
-  void adopt_snapshot(DataLoader& loader,
+  void adopt_snapshot(DataLoader& loader, std::int64_t old_bytes,
                       const std::optional<replication::Position>& position) override;
   void drop_data(Task then) override;
   void adopt_id(const std::string& id) override;

@@ -34,7 +34,7 @@ namespace banyan::node {
 class UpstreamOwner {
  public:
   // Replaces the data by `content`, at `position` (nullopt: without a history).
-  virtual void adopt_snapshot(DataLoader& loader,
+  virtual void adopt_snapshot(DataLoader& loader, std::int64_t old_bytes,
                               const std::optional<replication::Position>& position) = 0;
   // Frees the data, and refuses clients until a snapshot is adopted or its load has failed. `then`
   // runs on a later turn, when the memory is free.

@@ -116,7 +116,7 @@ void Upstream::reload_some() {
 void Upstream::handle(const link::AdoptSnapshot& action) {
   CHECK(!payload_);  // the snapshot is complete
   DataLoader& loader = incoming_->loader();
-  owner_.adopt_snapshot(loader, action.position);
+  owner_.adopt_snapshot(loader, incoming_->replaced_bytes(), action.position);
   set_database(loader.origin().stream_db);
   freshness_.on_sign(loader.origin().as_of_ms, worker_.loop().now());
   loader.report(logger_);

@@ -163,7 +163,8 @@ std::uint64_t Eviction::bytes_not_counted() const {
   const log::Figures log = node_.log().figures();
   return std::min(log.all_bytes(), log.bytes_beyond_backlog() + kFreeBacklogBytes) +
          node_.keyspace().snapshots().memory()->bytes() + interpreter_bytes() +
-         node_.shared().receipts.memory_bytes() + (site ? site->memory_bytes() : 0);
+         compressors_->bytes() + node_.shared().receipts.memory_bytes() +
+         (site ? site->memory_bytes() : 0);
 }
 
 std::int64_t Eviction::counted_bytes() const {
@@ -182,10 +183,7 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
   const Loop& loop = node_.workers()[dispatcher.worker()]->loop();
   const Instant now = loop.now();
   guard_.look(loop);
-  if (is_exhausted(now)) {
-    allowance.limit(true);
-    return false;
-  }
+  if (is_exhausted(now)) return refuse(allowance, now);
   if (!is_enforced(now)) {
     allowance.renew(allowance_max_);
     return true;
@@ -204,8 +202,7 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
       allowance.renew(round.freed / 2);
       return true;
     case Outcome::failed:
-      allowance.limit(true);  // it is spent, however much this worker frees
-      return false;
+      return refuse(allowance, now);
   }
   return false;
 }
@@ -213,6 +210,27 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
 bool Eviction::is_full(Instant now) const {
   const bool can_evict = !is_forbidden() && !has_failed_;
   return is_exhausted(now) || (is_enforced(now) && !can_evict && excess() > 0);
+}
+
+Eviction::Reached Eviction::nearest_limit() const {
+  const bool is_budget =
+      guard_.is_exhausted() || (guard_.reduction() > 0 && excess() <= guard_.reduction());
+  return is_budget ? Reached::budget : Reached::maxmemory;
+}
+
+Eviction::Reached Eviction::reached_limit(Instant now) const {
+  if (is_full(now)) return nearest_limit();
+  return now < refused_at_.load() + 10s ? refused_for_.load() : Reached::none;
+}
+
+// Returns what make_room() then returns.
+bool Eviction::refuse(dispatch::MemoryAllowance& allowance, Instant now) {
+  allowance.limit(true);  // it is spent, however much this worker frees
+  if (now >= refused_at_.load(std::memory_order_relaxed) + 100ms) {
+    refused_for_ = nearest_limit();
+    refused_at_ = now;
+  }
+  return false;
 }
 
 // The keys of these slots cannot be evicted until the move is complete.

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "data/store/eviction_pool.h"
+#include "data/store/transfer_memory.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
 #include "node/storage/disk_account.h"
@@ -45,6 +46,10 @@ class Eviction final : public dispatch::MemoryLimit {
   // Until memory is below the limit again, keys go in an order that is the same on all servers.
   // Active sites that have too many keys after a merge then evict the same ones, not twice as many.
   void use_common_order();
+  // The limit that makes this node refuse writes. A node at its limit refuses only some, because
+  // the buffers of clients come and go, so a refusal counts for ten seconds.
+  enum class Reached : std::uint8_t { none, maxmemory, budget };
+  Reached reached_limit(Instant now) const;
   const MemoryGuard& guard() const { return guard_; }
   const MemoryBudget& budget() const { return budget_; }
   const Machine& machine() const { return machine_; }
@@ -64,6 +69,8 @@ class Eviction final : public dispatch::MemoryLimit {
   Exceeded exceeded(Instant now) const;
   // What the interpreters of scripts hold. As in Redis, it does not count for the limit.
   std::uint64_t interpreter_bytes() const;
+  // The account of the compressors on the links to replicas.
+  const std::shared_ptr<store::TransferMemory>& compressors() const { return compressors_; }
   // Those, and what is kept for snapshots, replicas, the append-only file and other sites.
   std::uint64_t bytes_not_counted() const;
   std::int64_t counted_bytes() const;
@@ -102,6 +109,8 @@ class Eviction final : public dispatch::MemoryLimit {
   bool gather(commands::Context& context, Share& share);
   std::int64_t remove(dispatch::Dispatcher& dispatcher, const store::Candidate& candidate);
   std::uint64_t score(const store::Entry& entry, commands::Context& context) const;
+  Reached nearest_limit() const;
+  bool refuse(dispatch::MemoryAllowance& allowance, Instant now);
   void note(Outcome outcome, Instant now);
   void run_slice();
   void report_limit();
@@ -110,6 +119,8 @@ class Eviction final : public dispatch::MemoryLimit {
   Machine machine_;
   std::vector<Share> shares_;
   MemoryGuard guard_{node_};
+  const std::shared_ptr<store::TransferMemory> compressors_ =
+      std::make_shared<store::TransferMemory>();
   // As the settings say.
   MemoryBudget budget_;
   std::string deletion_;
@@ -118,6 +129,8 @@ class Eviction final : public dispatch::MemoryLimit {
 
   bool has_replicated_ = false;  // ever, because a replica that has left may return
   TimerId next_slice_ = TimerId::none;
+  std::atomic<Reached> refused_for_ = Reached::none;  // the last write that was refused
+  std::atomic<Instant> refused_at_{};
   std::atomic<bool> has_common_order_ = false;
   bool keeps_common_order_ = false;                  // beyond the next tick
   std::atomic<bool> has_evicted_ = false;            // since the last tick
