@@ -64,6 +64,8 @@ void take_failure_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
   if (name == "master_sync_error")
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
+  if (name == "memory_full_limit") facts.full_limit = value;
+  if (name == "memory_full_holders") facts.memory_holders = value;
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "refused_replica0") facts.refused_replica = value;
   facts.has_wrong_login |= name == "acl_accepts_masterauth" && value == "0";
@@ -128,6 +130,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"connected_clients", facts.clients},
                  {"maxclients", facts.clients_max},
                  {"total_system_memory", facts.machine_memory},
+                 {"memory_budget", facts.memory_budget},
                  {"min_slaves_good_slaves", facts.good_replicas},
                  {"pubsub_channels", facts.channels},
                  {"uptime_in_seconds", facts.uptime_s},

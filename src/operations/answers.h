@@ -72,7 +72,10 @@ struct Facts {
   std::int64_t kept_slots = 0;     // it has moved them away, but may have their only saved copy
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
-  std::int64_t machine_memory = 0;
+  std::int64_t machine_memory = 0, memory_budget = 0;
+  // While it refuses writes for lack of memory: the name of the setting whose limit it has reached,
+  // and the list of what takes the memory, the largest first.
+  std::string full_limit = {}, memory_holders = {};
   std::int64_t requests = 0;  // per second
   std::int64_t clients = 0, clients_max = 0, keys = 0, uptime_s = 0, channels = 0;
   std::map<std::int64_t, std::int64_t> keys_by_database = {};

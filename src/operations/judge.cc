@@ -79,13 +79,19 @@ class Judge {
     return {advice};
   }
 
+  static std::string evidence_of_refusal(const Facts& facts) {
+    const std::string memory =
+        refusal_of(facts.writes_refusal) == Refusal::memory ? memory_evidence(facts) : "";
+    return sentence("It reports: " + facts.writes_refusal) + (memory.empty() ? "" : " " + memory);
+  }
+
   void judge_group(const Group& group) {
     const std::string what = group.slots.empty() ? group.name : slots_text(group.slots);
     if (const Node* const primary = survey_.leader_of(group)) {
       if (const std::string& refusal = primary->facts.writes_refusal; !refusal.empty())
         found_.push_back({Level::bad, "writes_refused", group.primary,
                           fmt::format("{}: {} refuses writes.", what, group.primary),
-                          sentence("It reports: " + refusal),
+                          evidence_of_refusal(primary->facts),
                           end_refusal(scene_, group.primary, refusal),
                           suspects_of(scene_, group.primary, refusal)});
       judge_delay(what, group.primary);

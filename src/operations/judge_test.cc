@@ -121,6 +121,27 @@ TEST_F(JudgeOfGroup, a_redis_that_refuses_writes_does_not_serve) {
   }
 }
 
+TEST_F(JudgeOfGroup, a_full_server_gets_the_remedy_for_what_takes_its_memory) {
+  const auto remedy_with = [&](Bytes limit, Bytes holders) {
+    all.set_fields(server_on(1),
+                   fmt::format("writes_refusal:OOM full\nmaxmemory:500\nmemory_budget:1000\n"
+                               "memory_full_limit:{}\nmemory_full_holders:{}\n",
+                               limit, holders));
+    headline();
+    const auto found = std::ranges::find(all.verdict.findings, "writes_refused", &Finding::code);
+    return found == all.verdict.findings.end() ? "" : found->remedy.text();
+  };
+  EXPECT_TRUE(remedy_with("memory-budget", "data=500,site_journal=300,novel=150,clients=5")
+                  .contains("ACTIVE STATUS"));
+  EXPECT_TRUE(all.has_problem(
+      "With a memory-budget of 1000 bytes, it uses 500 bytes for keys and values, 300 bytes for "
+      "the journal for other sites, 150 bytes for novel."));
+  EXPECT_TRUE(remedy_with("maxmemory", "clients=300,data=210").contains("CLIENT LIST"));
+  EXPECT_TRUE(remedy_with("maxmemory", "data=490,clients=20").starts_with("Delete keys"));
+  const std::string for_budget = remedy_with("memory-budget", "data=900,clients=50,=,x=-1");
+  EXPECT_TRUE(for_budget.starts_with("Delete keys, or raise memory-budget")) << for_budget;
+}
+
 TEST_F(JudgeOfGroup, sentinels_count_only_if_they_reach_the_servers) {
   change = [](const std::string& host, Watch& its) {
     its.replicas[0].is_reached = host != "10.0.0.3";

@@ -72,7 +72,11 @@ void judge_storage(const Scene& scene, const std::string& address, const Node& n
                           node.report.setting("maxmemory-policy") != "noeviction";
     to.push_back({is_cache ? Level::fine : Level::warn, "memory_full", address,
                   address + " has used 90 % of its maxmemory.",
-                  is_cache ? "It evicts keys when it is full." : "",
+                  is_cache ? "It evicts keys when it is full." : memory_evidence(facts),
+                  end_refusal(scene, address, "OOM")});
+  } else if (facts.full_limit == "memory-budget" && facts.writes_refusal.empty()) {
+    to.push_back({Level::warn, "memory_full", address,
+                  address + " has just refused writes for lack of memory.", memory_evidence(facts),
                   end_refusal(scene, address, "OOM")});
   }
 }

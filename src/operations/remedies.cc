@@ -130,6 +130,7 @@ Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal
   const Group* const group = scene.survey.find_group(address);
   switch (refusal_of(refusal)) {
     case Refusal::memory:
+      if (std::optional<Remedy> remedy = free_memory(scene, address)) return *std::move(remedy);
       return raise_memory(scene, address);
     case Refusal::disk:
       return free_disk(scene, address);

@@ -35,6 +35,10 @@ Remedy read_log(const Scene& scene, const std::string& address);
 Remedy replace_primary(const Scene& scene, const Group& group);
 // For the error with which a server refuses commands.
 Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal);
+// For a server that says what takes its memory (memory_remedies.cc). The first function returns a
+// sentence, or an empty text. The second has no remedy if the data fill maxmemory.
+std::string memory_evidence(const Facts& facts);
+std::optional<Remedy> free_memory(const Scene& scene, const std::string& address);
 Remedy free_connections(const Scene& scene, const std::string& address);
 Remedy allow_promotion(const Scene& scene, const Group& group);
 // Lowers min-replicas-to-write to what the group has after one more failure.
