@@ -84,6 +84,10 @@ class Bounds:
             before, now = self.before.get(member), counts_of(member)
             earlier = before.full_syncs if before and before.starts == now.starts else 0
             self.has_old_source |= now.full_syncs > earlier
+        if not self.deployment.plan.has("no-memory-limit") and \
+                "memory_full_holders" in (memory := member.info("memory")):
+            self.journal.note(f"{member} has reached its {memory['memory_full_limit']}: "
+                              f"{memory['memory_full_holders']}")
         if story.has("full-disk") and \
                 member.info("persistence").get("aof_last_write_status") == "err":
             self.with_disk_errors.add(member)
