@@ -96,7 +96,7 @@ struct Facts {
 Facts read_info(Bytes text);
 // Returns why the server `name` keeps a cluster from removing servers, or an empty text. The source
 // of a move may go only when the keys are saved
-// (docs/decisions/0078-one-rule-for-handing-data-over.md).
+// (docs/decisions/0079-one-rule-for-handing-data-over.md).
 std::string awaited_save(Bytes name, const Facts& facts, bool is_leaver);
 // Splits a list at blanks and commas.
 std::vector<std::string> words_in(Bytes text);

@@ -1,5 +1,5 @@
 // Custody: decides whether a shard holds the data that another shard hands to it so safely that the
-// other one may give them up (docs/decisions/0078-one-rule-for-handing-data-over.md).
+// other one may give them up (docs/decisions/0079-one-rule-for-handing-data-over.md).
 //
 // The keys of a move are old, but they arrive as new writes, which a failover may lose.
 //
