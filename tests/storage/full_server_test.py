@@ -67,13 +67,13 @@ def test_a_restart_within_a_small_budget_wastes_no_huge_pages(nodes: Nodes):
         return int(rollup.split("AnonHugePages:")[1].split()[0])
 
     node = nodes.banyan(threads=4, **PLAIN)
-    node.call("DEBUG", "POPULATE", 10_000, "key", 2000)
+    node.call("DEBUG", "POPULATE", 20_000, "key", 2000)
     node.call("SAVE")
     if huge_kb(node.restart()) < 20_000:
         raise Skip("the kernel gives no huge pages")
     node.stop()
     node.start("--memory-budget", str(BUDGET))
-    assert node.call("DBSIZE") == 10_000
+    assert node.call("DBSIZE") == 20_000
     assert huge_kb(node) <= 8192  # the allocator takes a few before the program begins
 
 
