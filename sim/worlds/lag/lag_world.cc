@@ -105,15 +105,15 @@ Result<> LagScenario::play() {
 Result<> LagScenario::fail_machines() {
   Rng& rng = world_.rng();
   const std::optional<NodeId> best = best_replica();
-  if (!witnesses_.empty()) world_.network().heal();
   fail_primary();
   if (!witnesses_.empty()) {
+    if (has_restarted_) world_.network().heal();
     restart_soon(witnesses_[0], 300ms);
     if (rng.chance(0.8)) isolate({witnesses_[1]});
   } else if (rng.chance(0.2)) {
     restart_soon(group_.arbiters()[rng.below(3)], 300ms);
   }
-  const bool is_absent = best && rng.chance(0.6);
+  const bool is_absent = best && rng.chance(witnesses_.empty() ? 0.6 : 0.8);
   if (is_absent && isolated_at_ && rng.chance(0.5)) {
     restart_soon(*best, 1s);  // only the primary has its writes now
   } else if (is_absent) {
@@ -127,7 +127,9 @@ Result<> LagScenario::fail_machines() {
 }
 
 void LagScenario::restart_soon(NodeId node, Duration pause_max) {
-  world_.crash(node, CrashKind::kill);
+  // After a kill, the kernel would still deliver the last floors to those that were cut off.
+  const bool loses_power = node == primary_ && !witnesses_.empty();
+  world_.crash(node, loses_power ? CrashKind::power_cut : CrashKind::kill);
   world_.after(draw_up_to(world_.rng(), pause_max), [=, this] { world_.restart(node); });
 }
 
