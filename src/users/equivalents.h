@@ -33,10 +33,6 @@ inline constexpr Equivalent kEquivalents[] = {
     {"sdiffcard", "sdiff"},
     {"sunioncard", "sunion"},
     {"delex", "del"},
-    {"json.del", "del"},
-    {"json.del", "unlink"},
-    {"json.forget", "del"},
-    {"json.forget", "unlink"},
     {"ft.dropindex", "del"},
     {"ft.dropindex", "unlink"},
     {"ft.dropindex", "flushdb"},
@@ -62,11 +58,8 @@ inline constexpr Equivalent kEquivalents[] = {
 inline bool spares_keys(Bytes command, std::span<const Bytes> words) {
   const Bytes option = words.size() > 2 ? words[2] : Bytes();
   if (command == "ft.dropindex") return !equals_ignoring_case(option, "DD");
-  if (command == "ft.drop")
-    return equals_ignoring_case(option, "KEEPDOCS") ||
-           equals_ignoring_case(option, "_FORCEKEEPDOCS");
-  const bool names_part_of_document = option.find_first_not_of("$. ") != Bytes::npos;
-  return (command == "json.del" || command == "json.forget") && names_part_of_document;
+  return command == "ft.drop" && (equals_ignoring_case(option, "KEEPDOCS") ||
+                                  equals_ignoring_case(option, "_FORCEKEEPDOCS"));
 }
 
 }  // namespace banyan::users

@@ -155,7 +155,7 @@ def test_a_user_does_not_reach_a_forbidden_command_through_a_newer_one(nodes: No
     assert client.call("DELEX", "a") == 1
 
 
-def test_a_user_who_may_not_delete_keys_cannot_do_so_through_an_index_or_a_document(nodes: Nodes):
+def test_a_user_who_may_not_delete_keys_cannot_do_so_through_an_index(nodes: Nodes):
     node = nodes.banyan()
     node.call("HSET", "hash", "a", 1)
     node.call("JSON.SET", "document", "$", '{"a":1,"b":2}')
@@ -167,16 +167,13 @@ def test_a_user_who_may_not_delete_keys_cannot_do_so_through_an_index_or_a_docum
         node.call("ACL", "SETUSER", "app", "+@all", rule)
         barred: list[tuple] = [("FT.DROPINDEX", "all", "dd"), ("FT.DROP", "all"),
                                ("FT.DROP", "all", ""), ("FT._PURGE", "0", "all")]
-        if "flush" not in rule:
-            barred += [("JSON.DEL", "document"), ("JSON.FORGET", "document", "$"),
-                       ("JSON.DEL", "document", ".")]
         client.call(*create)
         for words, reply in zip(barred, client.pipeline(barred)):
             assert str(reply).startswith("NOPERM"), (rule, words, reply)
         assert client.pipeline([("FT.DROPINDEX", "all"), create,
                                 ("FT.DROP", "all", "KEEPDOCS")]) == ["OK"] * 3
-    assert client.call("JSON.DEL", "document", "$.a") == 1
     assert node.call("DBSIZE") == 2
+    assert client.call("JSON.DEL", "document") == 1, "like HDEL, it belongs to one type"
     node.call("ACL", "SETUSER", "app", "+ft.dropindex")
     assert client.pipeline([create, ("FT.DROPINDEX", "all", "DD"), ("EXISTS", "hash")])[2] == 0
     node.call("ACL", "SETUSER", "app", "-ft.dropindex")
