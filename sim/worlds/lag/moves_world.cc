@@ -72,6 +72,10 @@ LagGroup::Setup MovesScenario::draw_shards(Rng& rng) {
 
 Result<> MovesScenario::play() {
   if (!group_.form()) return fail("The cluster does not form.");
+  const auto is_ready = [&] {
+    return !group_.call(source_, {"GET", std::string(kTag)}).is_error();
+  };
+  for (int tries = 0; tries < 100 && !is_ready(); ++tries) world_.run_for(100ms);
   writer_.connect(target_, ServerNode::kPort);
   mover_.connect(source_, ServerNode::kPort);
   const std::uint64_t scene = world_.rng().below(6);
@@ -143,10 +147,11 @@ Result<> MovesScenario::fail_source() {
 }
 
 Result<> MovesScenario::fill(std::size_t keys) {
-  for (; keys_ < keys; ++keys_)
-    if (group_.call(source_, {"SET", fmt::format("{}{}", kTag, keys_), std::string(1000, 'x')})
-            .is_error())
-      return fail("The source takes no writes.");
+  for (; keys_ < keys; ++keys_) {
+    const resp::Value reply =
+        group_.call(source_, {"SET", fmt::format("{}{}", kTag, keys_), std::string(1000, 'x')});
+    if (reply.is_error()) return fail("The source takes no writes: " + reply.text);
+  }
   return {};
 }
 

@@ -47,10 +47,16 @@ void on_unsaved_slots(Node& sender, const Received& event) {
   sender.saved_slots = event.link.is_inbound ? sender.saved_slots.common(saved) : saved;
 }
 
+// A message on one link may overtake one on the other.
 void on_left_slots(const Node& sender, const Received& event, State& state) {
   if (sender.id != state.self().primary) return;
-  state.primarys_left = {sender.id, std::get<Gossip>(event.message->body).left,
-                         event.message->header.offset};
+  const Header& header = event.message->header;
+  LeftSlots& known = state.primarys_left;
+  const bool is_older = header.statement < sender.statement ||
+                        (known.primary == sender.id && header.statement == known.statement &&
+                         header.offset < known.offset);
+  if (is_older) return;
+  known = {sender.id, std::get<Gossip>(event.message->body).left, header.offset, header.statement};
 }
 
 void ask_for_saves(Step& step) {

@@ -185,7 +185,7 @@ struct Told {
 struct LeftSlots {
   NodeId primary{};
   SlotSet slots{};
-  std::uint64_t offset = 0;
+  std::uint64_t offset = 0, statement = 0;
 };
 
 struct State {

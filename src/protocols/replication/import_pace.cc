@@ -8,11 +8,11 @@
 namespace banyan::replication {
 namespace {
 
-// A delay may be twice the goal before the window shrinks. The clients' own writes and the distance
-// to the replica must then still fit into the tolerated lag.
+// On an uneven link, a delay may be several times the goal before the window shrinks. The clients'
+// own writes and the distance to the replica must then still fit into the tolerated lag.
 Duration delay_goal(Duration bound) {
   if (bound == Duration{}) return ImportPace::kDelayGoalMax;
-  return std::min(ImportPace::kDelayGoalMax, quorum::tolerated_lag(bound) / 4);
+  return std::min(ImportPace::kDelayGoalMax, quorum::tolerated_lag(bound) / 8);
 }
 
 }  // namespace

@@ -42,12 +42,12 @@ TEST_F(ImportPaceTest, a_fast_link_gets_the_largest_window) {
 
 TEST_F(ImportPaceTest, a_slow_link_is_used_well_within_the_tolerated_lag) {
   EXPECT_LT(move(50, 1'000'000, 1ms), quorum::tolerated_lag(view.bound) / 3);
-  EXPECT_GT(window, 40'000);
+  EXPECT_GT(window, 30'000);
 }
 
 TEST_F(ImportPaceTest, distance_alone_does_not_keep_the_window_small) {
   EXPECT_LT(move(50, 10'000'000, 250ms), quorum::tolerated_lag(view.bound));
-  EXPECT_GT(window, 400'000);
+  EXPECT_GT(window, 300'000);
 }
 
 TEST_F(ImportPaceTest, the_window_shrinks_with_the_link_and_after_a_pause) {
