@@ -2,6 +2,7 @@
 
 #include "base/overloaded.h"
 #include "node/clients/pause.h"
+#include "node/cluster/core_settings.h"
 #include "node/cluster/disk_silence.h"
 #include "node/cluster/stray_keys.h"
 #include "node/replication/replication.h"
@@ -13,26 +14,7 @@ using namespace cluster;
 
 namespace {
 
-constexpr int kBusPortDistance = 10000;
-
 NodeId fresh_id(Env& env) { return NodeId::parse(random_hex(env, NodeId::kBytes)).value(); }
-
-// In a shard with repl-ack-mode quorum only a voter may take over. A replica that is not in that
-// mode itself knows such a shard by its replication id.
-bool may_take_over(Node& node) {
-  const config::Settings& s = node.settings();
-  if (s.cluster.replica_no_failover || s.replication.priority == 0 ||
-      !node.policy().failed_write.empty() || node.policy().loading)
-    return false;
-  if (s.replication.needs_quorum()) return node.replication().quorum().is_voter();
-  return quorum::epoch_of(node.log_history().now().id.text()) == 0;
-}
-
-// An operator who has chosen a timeout wants no failover before it.
-bool has_default_timeout(Node& node) {
-  return node.settings().cluster.node_timeout == config::Cluster{}.node_timeout &&
-         !node.config().is_given("cluster-node-timeout");
-}
 
 replication::Order order_of(Move move) {
   if (move == Move::none) return replication::Order::none;
@@ -80,41 +62,6 @@ bool ClusterDriver::is_primary() const {
 
 // ---- Start.
 
-int ClusterDriver::bus_port() const {
-  const config::Settings& s = node_.settings();
-  if (s.cluster.port != 0) return s.cluster.port;
-  return (s.tls.cluster ? s.tls.port : node_.listening_port()) + kBusPortDistance;
-}
-
-cluster::Settings ClusterDriver::cluster_settings() const {
-  const config::Cluster& s = node_.settings().cluster;
-  const int port = node_.settings().network.port != 0 ? node_.listening_port() : 0;
-  const int tls_port = node_.settings().tls.port;
-  return {.node_timeout = s.node_timeout,
-          .watches = has_default_timeout(node_),
-          .ping_pause = s.ping_interval,
-          .ban = s.blacklist_ttl,
-          .handover_timeout = s.manual_failover_timeout,
-          .validity_factor = s.replica_validity_factor,
-          .migration_barrier = static_cast<std::size_t>(s.migration_barrier),
-          .migrates_replicas = s.replica_migration,
-          .stays_in_shard = node_.settings().replication.needs_quorum(),
-          .needs_full_coverage = s.require_full_coverage,
-          .no_failover = !may_take_over(node_),
-          .priority = static_cast<int>(node_.settings().replication.priority),
-          .announced = {.host = s.announce_ip,
-                        .port = s.announce_port != 0 ? s.announce_port : port,
-                        .tls_port = s.announce_tls_port != 0 ? s.announce_tls_port : tls_port,
-                        .bus_port = s.announce_bus_port != 0 ? s.announce_bus_port : bus_port()},
-          .labels = {.hostname = s.announce_hostname,
-                     .node_name = s.announce_human_nodename,
-                     .zone = node_.settings().process.availability_zone,
-                     .client_ipv4 = s.announce_client_ipv4,
-                     .client_ipv6 = s.announce_client_ipv6,
-                     .client_port = s.announce_client_port,
-                     .client_tls_port = s.announce_client_tls_port}};
-}
-
 Configuration ClusterDriver::fresh_configuration() const {
   return {.nodes = {{.id = fresh_id(node_.env()),
                      .shard = fresh_id(node_.env()),
@@ -131,7 +78,7 @@ Result<> ClusterDriver::check(const config::Settings& settings) {
 
 Result<> ClusterDriver::load() {
   TRY_DO(check(node_.settings()));
-  if (bus_port() > 65535)
+  if (bus_port_of(node_) > 65535)
     return fail(
         "The port of the cluster bus, which is 'port' plus 10000, would exceed 65535. Choose a "
         "lower port, or set cluster-port.");
@@ -168,8 +115,8 @@ Result<> ClusterDriver::load() {
 void ClusterDriver::begin(const Configuration& configuration) {
   nodes_conf_.on_new_core();
   links_.close_all();
-  core_ =
-      std::make_unique<Cluster>(configuration, cluster_settings(), random_seed(node_.env()), now());
+  core_ = std::make_unique<Cluster>(configuration, core_settings_of(node_),
+                                    random_seed(node_.env()), now());
   data_status_.follow({});
   saved_slots_.reset();
   hidden_keys_.forget();
@@ -178,7 +125,7 @@ void ClusterDriver::begin(const Configuration& configuration) {
 
 Result<> ClusterDriver::listen() {
   config::Network network = node_.settings().network;
-  const auto port = static_cast<std::uint16_t>(bus_port());
+  const auto port = static_cast<std::uint16_t>(bus_port_of(node_));
   uses_tls_ = node_.settings().tls.cluster;
   network.port = uses_tls_ ? 0 : port;
   network.unix_socket.clear();
@@ -264,7 +211,7 @@ void ClusterDriver::on_settings() {
   routes_.forget();  // they follow from settings, too
   if (uses_tls_ != node_.settings().tls.cluster && !listeners_.empty())
     (void)listen();  // what failed is in the log
-  cluster::Settings settings = cluster_settings();
+  cluster::Settings settings = core_settings_of(node_);
   if (settings == state().settings) return routes_.refresh();
   run([&](Cluster& core, Time time, Actions& out) {
     core.set_settings(std::move(settings), time, out);

@@ -87,9 +87,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   void report_shard();
   void report_unacknowledged();
   void carry_out(const cluster::Action& action);
-  cluster::Settings cluster_settings() const;
   cluster::Configuration fresh_configuration() const;
-  int bus_port() const;
   Result<> listen();
   void begin(const cluster::Configuration& configuration);
   void judge_loaded(const cluster::Node& primary);

@@ -12,8 +12,8 @@
 
 #include "data/log/reader.h"
 #include "node/clients/connection.h"
-#include "node/replication/compressed_stream.h"
-#include "node/replication/log_on_disk.h"
+#include "node/log/compressed_stream.h"
+#include "node/storage/log_on_disk.h"
 #include "node/storage/rdb_walk.h"
 #include "protocols/replication/replica_feed.h"
 

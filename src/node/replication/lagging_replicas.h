@@ -13,7 +13,7 @@
 #include <map>
 
 #include "node/replication/feed.h"
-#include "node/replication/log_on_disk.h"
+#include "node/storage/log_on_disk.h"
 
 namespace banyan::node {
 

@@ -2,7 +2,7 @@
 
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
-#include "node/replication/compressed_stream.h"
+#include "node/log/compressed_stream.h"
 #include "protocols/replication/replconf.h"
 #include "resp/request_writer.h"
 

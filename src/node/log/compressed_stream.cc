@@ -1,4 +1,4 @@
-#include "node/replication/compressed_stream.h"
+#include "node/log/compressed_stream.h"
 
 #include <zstd.h>
 

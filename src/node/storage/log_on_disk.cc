@@ -1,4 +1,4 @@
-#include "node/replication/log_on_disk.h"
+#include "node/storage/log_on_disk.h"
 
 #include <algorithm>
 #include <array>
