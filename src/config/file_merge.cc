@@ -212,6 +212,24 @@ Result<std::string> Merger::text(Files& files, Bytes old_text) const {
   return rewrite_text(files, wanted_.path, old_text, settings, std::move(options));
 }
 
+// Included files are never rewritten, and a user must not be defined twice.
+Result<> check_included(const FileMerge& wanted, const FileReading& written, const Items& running,
+                        const EditLedger::Merge& merge) {
+  const Security& stored = written.settings.security;
+  for (const auto& [directive, lines] :
+       {std::pair(Bytes("user"), &stored.users), std::pair(Bytes("role"), &stored.roles)})
+    for (const RawLine& line : *lines) {
+      const std::string item = item_of_line(directive, line);
+      const auto ours = running.find(item);
+      if (line.file == wanted.path || merge.kept.contains(item) ||
+          (ours != running.end() && ours->second == written.items.at(item)))
+        continue;
+      return fail("the " + item + " has changed, but is defined in the included file " + line.file +
+                  ". Edit that file. Everything else has been stored");
+    }
+  return {};
+}
+
 // Returns nullopt if the file has changed in the meantime, because an editor is saving it.
 Result<std::optional<RewriteNotes>> try_merge(Files& files, const FileMerge& wanted,
                                               EditLedger& ledger) {
@@ -226,10 +244,13 @@ Result<std::optional<RewriteNotes>> try_merge(Files& files, const FileMerge& wan
   if (exists && read_text_file(files, wanted.path).value_or(old_text) != old_text)
     return std::nullopt;
   Result<> stored = write_whole_file(files, wanted.path, text);
+  const Result<> is_complete =
+      wanted.is_by_person ? check_included(wanted, written, running, merger.merge()) : Result<>();
   // A failed sync can leave the new text in place, which must not pass for an edit.
   if (stored || read_text_file(files, wanted.path) == text)
     ledger.note_written(merger.merge(), std::move(written.items), running);
   TRY_DO(std::move(stored));
+  if (!is_complete) return std::unexpected(is_complete.error());
   return merger.merge().notes;
 }
 

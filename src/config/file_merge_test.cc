@@ -114,6 +114,19 @@ TEST_F(FileMergeTest, an_included_file_is_neither_copied_nor_overruled) {
   EXPECT_EQ(rewrite(true), "timeout 1\ninclude /b.conf\n");
 }
 
+TEST_F(FileMergeTest, a_person_learns_that_a_user_of_an_included_file_is_not_stored) {
+  files.contents["/b.conf"] = "user a on >old\n";
+  start("include /b.conf\n");
+  EXPECT_EQ(rewrite(true), "include /b.conf\n");
+  set("timeout", "5");
+  for (const auto& users : {lines({"a on >new"}), lines({})}) {
+    config->edit().security.users = users;
+    EXPECT_TRUE(rewrite(true).contains("user a has changed, but is defined in the included file"));
+    EXPECT_TRUE(files.contents["/r.conf"].contains("timeout 5"));
+    EXPECT_TRUE(rewrite().starts_with("include")) << "a failover must not fail for it";
+  }
+}
+
 TEST_F(FileMergeTest, an_unsaved_user_does_not_undo_a_new_way_to_log_in) {
   start("requirepass old\n");
   config->edit().security.users = lines({"default on >old"});
