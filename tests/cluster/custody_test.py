@@ -3,6 +3,7 @@ from cluster.slot_migration_test import move, moves, wait_over
 from lib.cluster import make_cluster, my_id, slot_of, table
 from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
+from lib.switches import start_sentinel
 from lib.wait import wait_until
 
 KEY, SLOT = "{b}old", slot_of("b")
@@ -37,8 +38,65 @@ def test_migrate_keeps_a_key_until_a_successor_of_the_target_has_it(nodes: Nodes
     assert "could be promoted has the data yet" in source.error_of(*migrate(target, 3000))
     assert source.call("GET", KEY) == b"value"
     successor.resume()
-    assert source.call(*migrate(target, 20_000, "REPLACE")) == "OK"
+    assert source.call(*migrate(target, 20_000)) == "OK"
     assert successor.call("CLUSTER", "GETKEYSINSLOT", SLOT, 1) == [KEY.encode()]
+
+
+def test_a_key_that_could_not_be_handed_over_stays_deleted(nodes: Nodes):
+    for bound in (0, 1000):
+        source, target, successor, reader = start_shards(nodes, primary_max_lag=bound)
+        open_slot(source, target)
+        wait_until(lambda: target.call("SET", "{a}own", 1), "the target takes writes")
+        successor.pause()
+        assert "Target instance replied" in source.error_of(*migrate(target, 6000))
+        assert source.call("DEL", KEY) == 1
+        assert target.call("CLUSTER", "COUNTKEYSINSLOT", SLOT) == 0
+        nodes.wait_in_step(target, reader)
+        assert reader.call("DBSIZE") == 1
+
+
+def test_a_copy_that_somebody_has_changed_is_not_withdrawn(nodes: Nodes):
+    target = nodes.banyan()
+    with target.client() as mover:
+        mover.call("SET", KEY, "copy")
+        mover.call("BANYAN.CUSTODY", "WATCH", "KEYS", KEY)
+        target.call("SET", KEY, "newer")
+        assert "changed" in str(mover.pipeline([("BANYAN.CUSTODY", "WITHDRAW", "KEYS", KEY)])[0])
+    assert target.call("GET", KEY) == b"newer"
+
+
+def test_migrate_fails_if_its_source_is_replaced_meanwhile(nodes: Nodes):
+    source, heir, target, successor = (nodes.banyan(repl_diskless_sync_delay=0) for _ in range(4))
+    heir.follow(source)
+    successor.follow(target)
+    source.call("SET", KEY, "value")
+    nodes.wait_in_step(source, heir)
+    assert target.call("SET", "own", 1) == "OK"
+    nodes.wait_in_step(target, successor)
+    successor.pause()
+    with source.client(timeout_s=40) as mover:
+        mover.send(*migrate(target, 40_000))
+        wait_until(lambda: target.call("EXISTS", KEY), "the copy has arrived")
+        source.call("FAILOVER")
+        wait_until(lambda: source.call("ROLE")[0] == b"slave", "the source is replaced")
+        successor.resume()
+        assert b"gave up its role" in mover.read_line()
+    assert heir.call("GET", KEY) == b"value"
+
+
+def test_a_group_with_sentinels_counts_a_replica_that_has_lost_its_link(nodes: Nodes):
+    source, heir, target, successor = (nodes.banyan(repl_diskless_sync_delay=0) for _ in range(4))
+    heir.follow(source)
+    successor.follow(target)
+    start_sentinel(nodes, target)
+    wait_until(lambda: any("member" in path.read_text()
+                           for path in target.folder.glob("members-*.conf")), "it is watched", 30)
+    source.call("SET", KEY, "value")
+    nodes.wait_in_step(source, heir)
+    successor.kill()
+    wait_until(lambda: target.info()["connected_slaves"] == "0", "the target notices that")
+    assert "counts for 10 minutes" in source.error_of(*migrate(target, 3000))
+    assert (source.call("DBSIZE"), target.call("DBSIZE")) == (1, 0)
 
 
 def test_migrate_leaves_no_copy_on_a_target_whose_successor_is_down(nodes: Nodes):
@@ -46,7 +104,7 @@ def test_migrate_leaves_no_copy_on_a_target_whose_successor_is_down(nodes: Nodes
     open_slot(source, target)
     successor.kill()
     wait_until(lambda: target.info()["connected_slaves"] == "1", "the target notices that")
-    assert "could be promoted is in sync" in source.error_of(*migrate(target, 3000))
+    assert "until CLUSTER FORGET removes it" in source.error_of(*migrate(target, 3000))
     assert (source.call("DBSIZE"), target.call("DBSIZE")) == (1, 0)
 
 

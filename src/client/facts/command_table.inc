@@ -28,7 +28,7 @@
 {.name = "append", .first_key = 1, .arity = 3},
 {.name = "asking", .changes_connection = true, .arity = 1},
 {.name = "auth", .changes_connection = true, .arity = -2},
-{.name = "banyan.custody", .arity = -2},
+{.name = "banyan.custody", .keyword = "KEYS", .keyword_from = 2, .last_key = -1, .arity = -2},
 {.name = "bf.add", .first_key = 1, .arity = 3},
 {.name = "bf.card", .is_readonly = true, .first_key = 1, .arity = 2},
 {.name = "bf.debug", .is_readonly = true, .first_key = 1, .arity = 2},

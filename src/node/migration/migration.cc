@@ -2,6 +2,7 @@
 
 #include "base/overloaded.h"
 #include "data/encodings/allocation_class.h"
+#include "node/clients/pause.h"
 #include "node/migration/key_copy.h"
 #include "node/replication/dropped_writes.h"
 #include "resp/by_server.h"
@@ -114,8 +115,9 @@ void Migration::compare(const std::string& name, migration::Actions& actions) {
   const store::Key key = node_.keyspace().key(name);
   const UnixMs now = worker.loop().unix_ms();
   dispatcher.change(store::Keyspace::lock_of(key), [&] {
-    // A replica's keys are its primary's matter.
-    if (node_.policy().is_replica) return void(core_.on_present(nullptr, now, actions));
+    // A replica's keys are its primary's matter, and a successor would not wait for the deletion.
+    if (node_.policy().is_replica || node_.pause().is_on(PausePurpose::failover))
+      return void(core_.on_present(nullptr, now, actions));
     commands::Database database(dispatcher.context(), database_);
     const store::Entry* entry = database.peek(key);
     const migration::KeyCopy present = entry != nullptr

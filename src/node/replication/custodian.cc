@@ -9,6 +9,10 @@
 
 namespace banyan::node {
 
+namespace {
+constexpr Duration kAbsenceMax = 10min;
+}  // namespace
+
 replication::Custody::View Custodian::view() const {
   replication::Custody::View view{.log_end = node_.log().next().bytes(),
                                   .members = members_,
@@ -22,6 +26,13 @@ replication::Custody::View Custodian::view() const {
          .may_lead = !replica.never_leads(),
          .confirmed = replica.has_copy() ? std::optional(replica.acked()) : std::nullopt,
          .lag = std::chrono::milliseconds(replicas_.lag_ms(replica))});
+  }
+  // Sentinels would promote a replica that has just lost its link. Nothing tells a primary that one
+  // has been removed for good, so it is waited for only as long as a repair usually takes.
+  if (!members_ && membership_.has_group()) {
+    const std::size_t seen =
+        membership_.count_seen_since(node_.main_worker().loop().now() - kAbsenceMax);
+    view.members = {.all = seen, .successors = seen - std::min(seen, view.replicas.size())};
   }
   return view;
 }
@@ -49,12 +60,18 @@ std::optional<std::string> Custodian::judge(const Waiting& wait, Instant now) {
   if (node_.policy().is_replica) return "READONLY The target is a replica.";
   if (wait.level == Level::saved && wait.snapshot > saved_ && wait.snapshot <= failed_)
     return "MISCONF The target cannot save a snapshot. Its log has the reason.";
-  const Bytes why = wait.level == Level::saved     ? why_not_saved(wait)
-                    : wait.level == Level::secured ? core_.why_not_secured(wait.offset)
-                                                   : core_.why_not_copied(wait.offset);
+  const Bytes why = wait.level == Level::saved ? why_not_saved(wait)
+                    : wait.level == Level::secured
+                        ? core_.why_not_secured(wait.offset, now - wait.since)
+                        : core_.why_not_copied(wait.offset);
   if (why.empty()) return "";
   if (now < wait.deadline) return std::nullopt;
-  return fmt::format("TRYAGAIN In the target's shard, {}.", why);
+  if (why != replication::Custody::kNoReplica)
+    return fmt::format("TRYAGAIN In the target's shard, {}.", why);
+  return fmt::format(
+      "TRYAGAIN In the target's shard, {}. Start one. {}", why,
+      members_ ? "A replica that is lost counts until CLUSTER FORGET removes it."
+               : fmt::format("A replica that is lost counts for {} minutes.", kAbsenceMax / 1min));
 }
 
 Bytes Custodian::why_not_saved(const Waiting& wait) {

@@ -12,6 +12,7 @@
 
 #include "node/replication/bounded_lag.h"
 #include "protocols/replication/custody.h"
+#include "protocols/replication/membership.h"
 
 namespace banyan::node {
 
@@ -21,12 +22,13 @@ class Custodian {
   struct Wait {
     Level level = Level::copied;
     std::int64_t offset = 0;
-    Instant deadline{};
+    Instant since{}, deadline{};
     std::move_only_function<void(const std::string& error)> done;
   };
 
-  Custodian(Node& node, const Replicas& replicas, const BoundedLag& bounded_lag)
-      : node_(node), replicas_(replicas), bounded_lag_(bounded_lag) {}
+  Custodian(Node& node, const Replicas& replicas, const BoundedLag& bounded_lag,
+            const replication::Membership& membership)
+      : node_(node), replicas_(replicas), bounded_lag_(bounded_lag), membership_(membership) {}
 
   void add(Wait wait);
   void set_members(replication::Custody::Members members) { members_ = members; }
@@ -48,6 +50,7 @@ class Custodian {
   Node& node_;
   const Replicas& replicas_;
   const BoundedLag& bounded_lag_;
+  const replication::Membership& membership_;
   replication::Custody core_;
   std::optional<replication::Custody::Members> members_;
   std::list<Waiting> waits_;

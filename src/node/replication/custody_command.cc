@@ -1,8 +1,11 @@
 // BANYAN.CUSTODY, with which the source of a move asks whether it may give its data up.
+#include "dispatch/handlers.h"
+#include "node/active/active_site.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
 #include "node/replication/replication.h"
+#include "resp/by_server.h"
 
 namespace banyan::node {
 
@@ -17,7 +20,34 @@ Result<Custodian::Level> custody_level(const Call& call) {
   return fail(Errc::syntax);
 }
 
+// A source that could not hand its keys over takes the copies back, because they would revive keys
+// that clients delete. That must work while the replicas lag, so it does not count as a write.
+Result<> withdraw(Call& call) {
+  Node& node = node_of(call);
+  const dispatch::WatchList& watches = dispatch::state_of(call.session).watches;
+  if (node.policy().is_replica) return fail(Errc::read_only);
+  if (node.active_site().is_on()) return fail("an active site does not give keys back");
+  if (watches.keys.empty() || watches.dirty.load(std::memory_order_relaxed))
+    return fail("the keys were not watched, or have changed since");
+  call.effects().nothing();
+  for (const store::Key& key : call.keys) {
+    if (!call.db.erase(key)) continue;
+    call.db.changed(key, EventKind::generic, "del");
+    call.effects().instead({resp::by_server("DEL"), key.text});
+  }
+  call.reply.ok();
+  return {};
+}
+
 Result<> custody(Call& call) {
+  if (call.size() > 3 && call.is(2, "keys")) {
+    if (call.is(1, "withdraw")) return withdraw(call);
+    if (!call.is(1, "watch")) return fail(Errc::syntax);
+    dispatch::dispatcher_of(call).unwatch(dispatch::state_of(call.session));
+    dispatch::dispatcher_of(call).watch(call);
+    call.reply.ok();
+    return {};
+  }
   if (call.size() == 2 && call.is(1, "begin")) {
     dispatch::state_of(call.session).is_paced = true;
     call.reply.ok();
@@ -34,6 +64,7 @@ Result<> custody(Call& call) {
   TRY(const DeferredReply client, defer_reply(call));
   Custodian::Wait wait{.level = level,
                        .offset = offset,
+                       .since = client.worker->loop().now(),
                        .deadline = client.worker->loop().now() + timeout,
                        .done = [client, offset](const std::string& error) {
                          if (!error.empty()) return answer_error(client, error);
@@ -46,6 +77,12 @@ Result<> custody(Call& call) {
   return {};
 }
 
+constexpr KeySpecs kCustodyKeys = {KeySpec{.flags = KeyFlag::rm | KeyFlag::erase,
+                                           .begin = KeySpec::Begin::keyword,
+                                           .index = 2,
+                                           .keyword = "KEYS",
+                                           .last = -1}};
+
 // RESTORE is in these categories too, so most users who may bring keys may also ask about them.
 constexpr CommandSpec kTable[] = {
     {.name = "banyan.custody",
@@ -54,9 +91,12 @@ constexpr CommandSpec kTable[] = {
      .since = "8.0.0",
      .group = Group::server,
      .arity = at_least(2),
-     .flags = Flag::no_script | Flag::no_multi,
+     .flags = Flag::no_script | Flag::no_multi | Flag::may_replicate | Flag::forgets_watches |
+              Flag::movable_keys | Flag::moves_keys | Flag::asking,
      .categories = Category::keyspace | Category::dangerous,
-     .syntax = "BEGIN | <COPIED | SECURED | SAVED> timeout [offset]",
+     .keys = kCustodyKeys,
+     .syntax = "BEGIN | <COPIED | SECURED | SAVED> timeout [offset] | "
+               "<WATCH | WITHDRAW> KEYS key [key ...]",
      .run = custody},
 };
 static_assert(valid(kTable));

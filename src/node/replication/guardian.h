@@ -32,6 +32,7 @@ class Guardian {
         stored_(node),
         survey_(node) {}
 
+  const replication::Membership& membership() const { return stored_.membership(); }
   void read_members() { stored_.read(); }  // before the data are loaded
   // Before start(), with the data of the node's files. Alone on the node.
   void on_loaded(const Restored& restored);

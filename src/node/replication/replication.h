@@ -129,7 +129,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   PrimaryLease lease_;
   Guardian guardian_;
   BoundedLag bounded_lag_{node_, replicas_, lease_, guardian_};
-  Custodian custodian_{node_, replicas_, bounded_lag_};
+  Custodian custodian_{node_, replicas_, bounded_lag_, guardian_.membership()};
   PacedImports paced_imports_{node_, bounded_lag_};
   Downstream downstream_{node_,
                          {upstream_, replicas_, full_syncs_, quorum_, failover_, lease_, guardian_,

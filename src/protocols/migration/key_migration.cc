@@ -77,8 +77,14 @@ void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
     if (copy.is_gone) words.emplace_back("ABSTTL");  // long ago: it is deleted there, too
     resp::append_command(commands, words);
   }
-  if (secures_) append_question(commands, "SECURED");
-  out.push_back(Send{std::move(commands), greetings_ + copies_.size() + (secures_ ? 1 : 0)});
+  may_withdraw_ = false;
+  if (secures_) {
+    std::vector<Bytes> words{"BANYAN.CUSTODY", "WATCH", "KEYS"};
+    for (const KeyCopy& copy : copies_) words.emplace_back(copy.key);
+    resp::append_command(commands, words);
+    append_question(commands, "SECURED");
+  }
+  out.push_back(Send{std::move(commands), greetings_ + copies_.size() + (secures_ ? 2 : 0)});
 }
 
 void KeyMigration::note_error(const std::string& error) {
@@ -93,7 +99,12 @@ void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) 
   }
   CHECK(stage_ != Stage::comparing);
   if (stage_ == Stage::asking) return on_offer(error, now, out);
-  stage_ == Stage::sent ? on_restored(error, now, out) : on_secured(error, now, out);
+  if (stage_ == Stage::sent) return on_restored(error, now, out);
+  if (stage_ == Stage::securing) return on_secured(error, now, out);
+  if (stage_ == Stage::withdrawing) return end(error_, out);
+  // Outside a cluster, REPLACE may have overwritten a key that the target's clients use.
+  may_withdraw_ = error.empty() && (request_.in_cluster || !request_.replaces);
+  stage_ = Stage::securing;
 }
 
 // Redis, Valkey, proxies and Banyan up to version 0.4 do not know the question, and a writable
@@ -116,9 +127,12 @@ void KeyMigration::on_restored(const std::string& error, UnixMs now, Actions& ou
     has_stalled_ = false;
   } else {
     note_error(error);
-    if (error.empty() && !request_.keeps && !is_misplaced_) stored_.push_back(answered_);
+    if (error.empty() && !request_.keeps && !is_misplaced_) {
+      stored_.push_back(answered_);
+      if (secures_) on_both_sides_.insert(copy.key);
+    }
   }
-  if (++answered_ == copies_.size() && secures_) stage_ = Stage::securing;
+  if (++answered_ == copies_.size() && secures_) stage_ = Stage::watching;
   if (!secures_) compare_next(now, out);
 }
 
@@ -134,7 +148,15 @@ bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) 
   const bool is_same =
       present != nullptr && present->is_gone == sent.is_gone &&
       (sent.is_gone || (present->payload == sent.payload && present->expiry == sent.expiry));
-  if (present != nullptr && !is_same) {
+  if (is_same) on_both_sides_.erase(sent.key);
+  if (present == nullptr) {
+    // The new primary may already have moved the key again, and deleted it.
+    may_withdraw_ = false;
+    if (error_.empty())
+      error_ =
+          "READONLY This server gave up its role during MIGRATE. Repeat the command with REPLACE "
+          "on its primary.";
+  } else if (!is_same) {
     if (!present->is_gone) sent = *present;  // RESTORE needs a value also for a key that is gone
     sent.is_gone = present->is_gone;
     sent.is_there = true;
@@ -151,10 +173,21 @@ void KeyMigration::compare_next(UnixMs now, Actions& out) {
   stage_ = stored_.empty() ? Stage::sent : Stage::comparing;
   if (!stored_.empty()) return out.push_back(Compare{copies_[stored_.front()].key});
   if (answered_ < copies_.size()) return;
-  if (!error_.empty() || changed_.empty()) return end(error_, out);
+  if (!error_.empty()) return withdraw_and_end(out);
+  if (changed_.empty()) return end("", out);
   secures_ &= !has_stalled_;
   copies_ = std::exchange(changed_, {});
   send_copies({}, now, out);
+}
+
+void KeyMigration::withdraw_and_end(Actions& out) {
+  if (!may_withdraw_ || on_both_sides_.empty()) return end(error_, out);
+  stage_ = Stage::withdrawing;
+  std::vector<Bytes> words{"BANYAN.CUSTODY", "WITHDRAW", "KEYS"};
+  words.insert(words.end(), on_both_sides_.begin(), on_both_sides_.end());
+  Send send{.commands = {}, .replies = 1};
+  resp::append_command(send.commands, words);
+  out.push_back(std::move(send));
 }
 
 void KeyMigration::tick(Instant last_progress, Instant now, Actions& out) {

@@ -11,13 +11,15 @@
 //              that no longer finds it here finds it there. That value, or an earlier one of a key
 //              that changes faster than it can be secured, is secured there.
 // Threads      None.
-// Failure      Keys that were not deleted are still here. Over names the first error.
+// Failure      Keys that were not deleted are still here. Over names the first error. With custody,
+//              their copies are withdrawn first if the target still answers.
 //
 // The driver   carries out the actions in order, and reports the replies in order. It answers each
 //              Compare by on_present(), under the lock of the key.
 #pragma once
 
 #include <deque>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -96,7 +98,7 @@ class KeyMigration {
  private:
   class Invariants;
 
-  enum class Stage : std::uint8_t { asking, sent, securing, comparing };
+  enum class Stage : std::uint8_t { asking, sent, watching, securing, comparing, withdrawing };
 
   void greet(UnixMs now, Actions& out);
   void append_question(std::string& commands, Bytes level) const;
@@ -107,6 +109,7 @@ class KeyMigration {
   void on_secured(const std::string& error, UnixMs now, Actions& out);
   void note_error(const std::string& error);
   void compare_next(UnixMs now, Actions& out);
+  void withdraw_and_end(Actions& out);
   void fail_io(const char* doing, Actions& out);
   void end(std::string error, Actions& out);
 
@@ -122,6 +125,8 @@ class KeyMigration {
   bool secures_ = false;            // this round
   bool has_stalled_ = true;         // every key that this round has compared has changed
   bool lacks_permission_ = false;
+  bool may_withdraw_ = false;            // the target watches the keys of this round
+  std::set<std::string> on_both_sides_;  // keys
   bool is_over_ = false;
   std::string error_;
 };

@@ -61,8 +61,7 @@ struct KeyMigrationWithCustody : KeyMigrationTest {
 TEST_F(KeyMigrationWithCustody, deletes_keys_only_when_they_are_secured) {
   offer("");
   EXPECT_TRUE(asks_to_secure());
-  on(Replied{});
-  on(Replied{});
+  for (int reply = 0; reply < 3; ++reply) on(Replied{});
   EXPECT_TRUE(out.empty());
   on(Replied{});
   EXPECT_EQ(only<Compare>().key, "a");
@@ -72,10 +71,32 @@ TEST_F(KeyMigrationWithCustody, deletes_keys_only_when_they_are_secured) {
   EXPECT_EQ(only<Over>().error, "");
 }
 
-TEST_F(KeyMigrationWithCustody, keeps_keys_that_are_not_secured_in_time) {
+TEST_F(KeyMigrationWithCustody, withdraws_keys_that_are_not_secured_in_time) {
+  offer("");
+  on(Replied{});
+  on(Replied{"BUSYKEY The target has its own."});
+  on(Replied{});
+  on(Replied{"TRYAGAIN Late."});
+  EXPECT_TRUE(only<Send>().commands.ends_with("WITHDRAW\r\n$4\r\nKEYS\r\n$1\r\na\r\n"));
+  on(Replied{});
+  EXPECT_TRUE(only<Over>().error.contains("BUSYKEY"));
+}
+
+TEST_F(KeyMigrationWithCustody, fails_and_withdraws_nothing_after_a_failover_of_the_source) {
+  offer("");
+  for (int reply = 0; reply < 4; ++reply) on(Replied{});
+  for (int key = 0; key < 2; ++key) {
+    out.clear();
+    EXPECT_FALSE(core->on_present(nullptr, 1000, out));
+  }
+  EXPECT_TRUE(only<Over>().error.starts_with("READONLY"));
+}
+
+TEST_F(KeyMigrationWithCustody, withdraws_nothing_that_the_target_does_not_watch) {
   offer("");
   on(Replied{});
   on(Replied{});
+  on(Replied{"CROSSSLOT"});
   on(Replied{"TRYAGAIN Late."});
   EXPECT_EQ(only<Over>().error, "ERR Target instance replied with error: TRYAGAIN Late.");
 }
@@ -97,11 +118,11 @@ TEST_F(KeyMigrationWithCustody, does_without_it_only_if_the_target_offers_none) 
 
 TEST_F(KeyMigrationWithCustody, moves_a_key_that_changes_during_every_wait) {
   offer("");
-  for (int reply = 0; reply < 3; ++reply) on(Replied{});
+  for (int reply = 0; reply < 4; ++reply) on(Replied{});
   EXPECT_FALSE(present({.key = "a", .payload = "2"}));
   EXPECT_TRUE(present(b));
   EXPECT_TRUE(asks_to_secure());
-  for (int reply = 0; reply < 2; ++reply) on(Replied{});
+  for (int reply = 0; reply < 3; ++reply) on(Replied{});
   EXPECT_FALSE(present({.key = "a", .payload = "3"}));
   EXPECT_FALSE(asks_to_secure());
   on(Replied{});

@@ -41,8 +41,7 @@ Bytes Custody::why_not_copied(std::int64_t offset) const {
     if (*replica.confirmed >= offset) return {};
     is_in_step = true;
   }
-  return is_in_step ? "no replica that could be promoted has the data yet"
-                    : "no replica that could be promoted is in sync";
+  return is_in_step ? "no replica that could be promoted has the data yet" : kNoReplica;
 }
 
 bool Custody::may_absent_replica_lead() const {
@@ -50,10 +49,10 @@ bool Custody::may_absent_replica_lead() const {
   return known_floor_ <= absent_end_;
 }
 
-Bytes Custody::why_not_secured(std::int64_t offset) const {
+Bytes Custody::why_not_secured(std::int64_t offset, Duration waited) const {
   if (const Bytes why = why_not_copied(offset); !why.empty()) return why;
   const bool has_bound = view_->bound > Duration{};
-  if (has_bound && known_floor_ >= offset) return {};
+  if (has_bound ? known_floor_ >= offset : waited >= kPatience / 2) return {};
   const auto lacks_data = [&](const Replica& replica) {
     const bool counts = has_bound || (replica.confirmed && replica.lag < kPatience);
     return replica.may_lead && counts && replica.confirmed < offset;

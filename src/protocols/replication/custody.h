@@ -9,8 +9,8 @@
 //              elect the next primary have had time to learn.
 // Invariants   With primary-max-lag, a secured write is below the known floor, or every replica
 //              that may have reached that floor has confirmed it. Without the setting, a replica
-//              that lags by more than kPatience is not waited for. A shard without replicas has
-//              nothing to wait for.
+//              does not count if it lags by more than kPatience, or has been waited for half as long.
+//              A shard without replicas has nothing to wait for.
 // Threads      None.
 // Failure      None.
 #pragma once
@@ -29,6 +29,7 @@ namespace banyan::replication {
 class Custody {
  public:
   static constexpr Duration kPatience = quorum::kAckPeriod;
+  static constexpr Bytes kNoReplica = "no replica that could be promoted is in sync";
 
   struct Replica {  // a server that is connected to this primary
     std::uint64_t id = 0;
@@ -36,14 +37,14 @@ class Custody {
     std::optional<std::int64_t> confirmed{};  // none until it has loaded the data
     Duration lag{};
   };
-  // The replicas that a cluster lists for this primary, whether they are connected or not.
+  // The replicas that this primary is known to have, whether they are connected or not.
   struct Members {
     std::size_t all = 0, working = 0, successors = 0;
   };
   struct View {
     std::int64_t log_end = 0;
     std::vector<Replica> replicas{};
-    std::optional<Members> members{};  // none outside a cluster
+    std::optional<Members> members{};  // none without automatic failovers
     Duration bound{};                  // primary-max-lag
     std::optional<std::int64_t> floor{};
   };
@@ -55,7 +56,7 @@ class Custody {
 
   // Each returns why the log up to `offset` is not that safe yet, or an empty text.
   Bytes why_not_copied(std::int64_t offset) const;
-  Bytes why_not_secured(std::int64_t offset) const;
+  Bytes why_not_secured(std::int64_t offset, Duration waited) const;
 
  private:
   struct Floor {

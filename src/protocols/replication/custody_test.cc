@@ -10,7 +10,7 @@ namespace {
 struct CustodyTest : testing::Test {
   void look(Duration later = 0ms) { core.look(view, now += later); }
   bool is_copied(std::int64_t offset) const { return core.why_not_copied(offset).empty(); }
-  bool is_secured(std::int64_t offset) const { return core.why_not_secured(offset).empty(); }
+  bool is_secured(std::int64_t offset) const { return core.why_not_secured(offset, 0ms).empty(); }
   void spread_floor(std::int64_t floor) {
     view.floor = floor;
     look(quorum::kTick);
@@ -45,6 +45,7 @@ TEST_F(CustodyTest, without_a_bound_it_waits_for_the_replicas_that_keep_up) {
   look();
   EXPECT_TRUE(is_copied(100));
   EXPECT_FALSE(is_secured(100));
+  EXPECT_EQ(core.why_not_secured(100, 800ms), "") << "MIGRATE often has a timeout of one second";
   view.replicas[1].lag = Custody::kPatience;
   look();
   EXPECT_TRUE(is_secured(100));

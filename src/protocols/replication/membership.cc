@@ -53,6 +53,11 @@ void Membership::tick(Instant now) {
   if (now - group_seen_at_ > kRemembered) replid_.clear();
 }
 
+std::size_t Membership::count_seen_since(Instant since) const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(members_, [&](const Member& each) { return each.seen_at >= since; }));
+}
+
 std::vector<Address> Membership::members() const {
   std::vector<Address> addresses;
   if (has_group())

@@ -32,6 +32,7 @@ class Membership {
   bool has_group() const { return !replid_.empty(); }
   const std::string& replid() const { return replid_; }  // it has the lineage of the group
   std::vector<Address> members() const;
+  std::size_t count_seen_since(Instant since) const;
 
  private:
   struct Member {

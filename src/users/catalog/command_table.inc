@@ -221,7 +221,7 @@ constexpr CommandSpec kCommands[] = {
     {.name = "append", .summary = {}, .complexity = {}, .since = {}, .group = Group{0}, .arity = {3}, .flags = Flag{4101}, .keys = {{{KeyFlag{66}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "asking", .summary = {}, .complexity = {}, .since = {}, .group = Group{16}, .arity = {1}, .flags = Flag{33558528}, .categories = Category{4}},
     {.name = "auth", .summary = {}, .complexity = {}, .since = {}, .group = Group{2}, .arity = {-2}, .flags = Flag{37794208}, .categories = Category{4}},
-    {.name = "banyan.custody", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{1048608}, .categories = Category{3}},
+    {.name = "banyan.custody", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{146030479392}, .categories = Category{3}, .keys = {{{KeyFlag{136}, KeySpec::Begin{2}, 2, "KEYS", KeySpec::Find{0}, -1, 1, 0, 0, 0}}}},
     {.name = "bf.add", .summary = {}, .complexity = {}, .since = {}, .group = Group{12}, .arity = {3}, .flags = Flag{5}, .keys = {{{KeyFlag{50}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "bf.card", .summary = {}, .complexity = {}, .since = {}, .group = Group{12}, .arity = {2}, .flags = Flag{4098}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "bf.debug", .summary = {}, .complexity = {}, .since = {}, .group = Group{12}, .arity = {2}, .flags = Flag{4098}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
