@@ -186,7 +186,7 @@ TEST_F(KeyMigrationTest, leaves_the_keys_to_the_primary_of_a_node_that_became_a_
   on(Replied{});
   out.clear();
   EXPECT_FALSE(core->on_present(nullptr, 1000, out));
-  EXPECT_EQ(only<Over>().error, "");
+  EXPECT_TRUE(only<Over>().error.starts_with("READONLY"));
 }
 
 TEST_F(KeyMigrationTest, ends_when_the_target_is_gone_or_silent) {
