@@ -166,9 +166,10 @@ void MovesScenario::hinder(NodeId replica) {
   switch (rng.below(4)) {
     case 0:
       return world_.network().clog(target_, replica, 12s);
-    case 1:  // the primary sees that the replica has gone
-      world_.network().cut_all_between(target_, replica);
-      return world_.after(5ms, [=, this] { world_.network().partition({target_}, {replica}); });
+    case 1:  // the primary knows that the replica has gone
+      world_.network().partition({target_}, {replica});
+      (void)group_.call(target_, {"CLIENT", "KILL", "TYPE", "replica", "IP", ip_of(replica)});
+      return;
     default:
       return slow_down(target_, replica, 100ms + draw_up_to(rng, 1s));
   }
