@@ -7,7 +7,7 @@ from lib.switches import start_sentinel
 from lib.wait import wait_until
 
 KEY, SLOT = "{b}old", slot_of("b")
-PATIENT = {"cluster_node_timeout": 60_000}
+PATIENT = {"cluster_node_timeout": 60_000, "cluster_ping_interval": 300}
 
 
 def start_shards(nodes: Nodes, **settings) -> tuple[Node, Node, Node, Node]:

@@ -9,8 +9,8 @@
 //              elect the next primary have had time to learn.
 // Invariants   With primary-max-lag, a secured write is below the known floor, or every replica
 //              that may have reached that floor has confirmed it. Without the setting, a replica
-//              does not count if it lags by more than kPatience, or has been waited for half as long.
-//              A shard without replicas has nothing to wait for.
+//              does not count if it lags by more than kPatience, or has been waited for half as
+//              long. A shard without replicas has nothing to wait for.
 // Threads      None.
 // Failure      None.
 #pragma once
