@@ -33,7 +33,6 @@ inline constexpr Equivalent kEquivalents[] = {
     {"sdiffcard", "sdiff"},
     {"sunioncard", "sunion"},
     {"delex", "del"},
-    {"banyan.custody", "del"},
     {"ft.dropindex", "del"},
     {"ft.dropindex", "unlink"},
     {"ft.dropindex", "flushdb"},
@@ -58,7 +57,6 @@ inline constexpr Equivalent kEquivalents[] = {
 // without them. This looks at the first three words.
 inline bool spares_keys(Bytes command, std::span<const Bytes> words) {
   const Bytes option = words.size() > 2 ? words[2] : Bytes();
-  if (command == "banyan.custody") return !equals_ignoring_case(option, "KEYS");
   if (command == "ft.dropindex") return !equals_ignoring_case(option, "DD");
   return command == "ft.drop" && (equals_ignoring_case(option, "KEEPDOCS") ||
                                   equals_ignoring_case(option, "_FORCEKEEPDOCS"));

@@ -65,6 +65,17 @@ def test_a_copy_that_somebody_has_changed_is_not_withdrawn(nodes: Nodes):
     assert target.call("GET", KEY) == b"newer"
 
 
+def test_a_user_that_may_not_write_withdraws_nothing(nodes: Nodes):
+    target = nodes.banyan()
+    target.call("SET", KEY, "value")
+    commands = [("BANYAN.CUSTODY", verb, "KEYS", KEY) for verb in ("WATCH", "WITHDRAW")]
+    for rule, left in (("-@write", 1), ("-del", 0)):
+        target.call("ACL", "SETUSER", "app", "on", "nopass", "~*", "+@all", rule)
+        with target.client() as client:
+            client.pipeline([("AUTH", "app", "any"), *commands])
+        assert target.call("DBSIZE") == left, rule
+
+
 def test_migrate_fails_if_its_source_is_replaced_meanwhile(nodes: Nodes):
     source, heir, target, successor = (nodes.banyan(repl_diskless_sync_delay=0) for _ in range(4))
     heir.follow(source)

@@ -1,5 +1,8 @@
 // BANYAN.CUSTODY, with which the source of a move asks whether it may give its data up.
+#include <array>
+
 #include "dispatch/handlers.h"
+#include "dispatch/rights.h"
 #include "node/active/active_site.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
@@ -39,7 +42,21 @@ Result<> withdraw(Call& call) {
   return {};
 }
 
+// The command can delete keys and start snapshots, but is not in the categories of such commands.
+Result<> check_mover(Call& call) {
+  if (!call.session.is_limited()) return {};
+  for (const Bytes name : {"restore", "restore-asking"}) {
+    const std::array<Bytes, 4> words = {name, "key", "0", "value"};
+    const users::Denial denial =
+        users::user_of(call.session)
+            .check(node_of(call).registry().look_up(name), words, call.session.database);
+    if (!denial || denial.what != users::Denied::command) return {};
+  }
+  return fail(Errc::custom, "NOPERM BANYAN.CUSTODY is only for users that may run RESTORE");
+}
+
 Result<> custody(Call& call) {
+  TRY_DO(check_mover(call));
   if (call.size() > 3 && call.is(2, "keys")) {
     if (call.is(1, "withdraw")) return withdraw(call);
     if (!call.is(1, "watch")) return fail(Errc::syntax);
