@@ -231,7 +231,8 @@ def test_slots_wait_for_a_replica_of_the_target(nodes: Nodes):
     name = my_id(replica)
     replica.pause()
     move(source, target, first, first + 8000)
-    wait_until(lambda: moves(source)[0]["message"] == "no replica of the target has the data yet",
+    wait_until(lambda: moves(source)[0]["message"] ==
+               "In the target's shard, no replica that could be promoted has the data yet.",
                "it says what it waits for")
     wait_until(lambda: "fail" in table(source)[name][1].split(","), "its death is known")
     assert moves(source)[0]["state"] not in ("success", "failed")
