@@ -93,7 +93,11 @@ def connect(node: Node, count: int, before: list[str]) -> list[Client]:
         for client in clients:
             client.send_raw(line.encode() + b"\r\n")
         for client in clients:
-            client.read_line() if line.startswith("PSYNC") else client.read()
+            # Nobody reads the snapshot, so the later replicas may get only newlines.
+            if line.startswith("PSYNC"):
+                assert client.has_data(20)
+            else:
+                client.read()
     return clients
 
 
