@@ -3,7 +3,6 @@
 
 #include "dispatch/handlers.h"
 #include "dispatch/rights.h"
-#include "node/active/active_site.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
@@ -29,7 +28,7 @@ Result<> withdraw(Call& call) {
   Node& node = node_of(call);
   const dispatch::WatchList& watches = dispatch::state_of(call.session).watches;
   if (node.policy().is_replica) return fail(Errc::read_only);
-  if (node.active_site().is_on()) return fail("an active site does not give keys back");
+  if (call.db.context().site != nullptr) return fail("an active site does not give keys back");
   if (watches.keys.empty() || watches.dirty.load(std::memory_order_relaxed))
     return fail("the keys were not watched, or have changed since");
   call.effects().nothing();
