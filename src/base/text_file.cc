@@ -83,8 +83,10 @@ Result<std::string> plain_text(Bytes bytes) {
     return fail("the file is encoded in UTF-32; save it as UTF-8");
   const auto order = order_of_utf16(bytes);
   std::string text = order ? from_utf16(bytes, *order) : std::string(bytes);
-  if (text.starts_with(kMark)) text.erase(0, kMark.size());
   std::erase(text, '\0');  // blocks that a power cut kept from the disk read as zeros
+  std::size_t marks = 0;  // some tools add a mark to a file that already has one
+  while (Bytes(text).substr(marks).starts_with(kMark)) marks += kMark.size();
+  text.erase(0, marks);
   end_lines_in_one_way(text);
   return text;
 }

@@ -13,6 +13,8 @@ std::string utf16(Bytes ascii, bool is_little, Bytes mark) {
 
 TEST(PlainTextTest, encodings_with_and_without_a_mark_are_read) {
   EXPECT_EQ(plain_text("\xef\xbb\xbfport 1\n").value(), "port 1\n");
+  EXPECT_EQ(plain_text("\xef\xbb\xbf\xef\xbb\xbfport 1\n").value(), "port 1\n");
+  EXPECT_EQ(plain_text(Bytes("\xef\xbb\0\xbfport 1\n", 11)).value(), "port 1\n");
   EXPECT_EQ(plain_text("port 1\r\r\ndir /\r").value(), "port 1\ndir /");
   EXPECT_EQ(plain_text(utf16("port 1\r\n", true, "\xff\xfe")).value(), "port 1\n");
   EXPECT_EQ(plain_text(utf16("port 1\n", false, "\xfe\xff")).value(), "port 1\n");
