@@ -84,7 +84,7 @@ Result<std::string> plain_text(Bytes bytes) {
   const auto order = order_of_utf16(bytes);
   std::string text = order ? from_utf16(bytes, *order) : std::string(bytes);
   std::erase(text, '\0');  // blocks that a power cut kept from the disk read as zeros
-  std::size_t marks = 0;  // some tools add a mark to a file that already has one
+  std::size_t marks = 0;   // some tools add a mark to a file that already has one
   while (Bytes(text).substr(marks).starts_with(kMark)) marks += kMark.size();
   text.erase(0, marks);
   end_lines_in_one_way(text);

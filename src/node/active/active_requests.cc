@@ -177,19 +177,16 @@ active::Slots ActiveSite::send_piece(const DeferredReply& client, const active::
   const auto [piece, bytes] =
       active::first_slots(slots, std::clamp(journals / 8, least, kPieceBytesMax),
                           (journals + untraced) / active::kSlots, data());
-  if (asking.protocol() >= 2U &&
-      std::max(bytes, site.journal().section_bytes()) > active::kLargeBytes) {
-    senders_->begin(client, piece, *asking.protocol());
+  if (std::max(bytes, site.journal().section_bytes()) > active::kLargeBytes) {
+    senders_->begin(client, piece);
     return piece;
   }
   std::vector<std::string> libraries;
   for (auto& [name, text] : data().libraries()) libraries.push_back(std::move(text));
   for (const auto& [database, catalog] : data().catalogs())
     if (asking.protocol() >= 5U) libraries.push_back(fmt::format("{} {}", database, catalog));
-  context_->answer(
-      client,
-      active::make_copy(site.begin_packing(piece, asking.protocol() >= 3U)->all(), piece, data()),
-      context_->sent_copies[client.id] = context_->new_charge(), std::move(libraries));
+  context_->answer(client, active::make_copy(site.pack(piece), piece, data()),
+                   context_->sent_copies[client.id] = context_->new_charge(), std::move(libraries));
   return piece;
 }
 

@@ -345,9 +345,7 @@ bool SiteLink::read_journal_for_copy(Instant end) {
   context_.node.main_worker().alone([&] {
     data.read();
     copy_bytes_.measure(context_.node.env().thread_memory(), [&] {
-      do
-        is_ready =
-            active::prepare_copy(data.site(), arrived_copy(), protocol_ >= 3, kWritesAtOnce, data);
+      do is_ready = active::prepare_copy(data.site(), arrived_copy(), kWritesAtOnce, data);
       while (!is_ready && context_.node.main_worker().loop().precise_now() < end);
     });
   });
@@ -358,8 +356,7 @@ bool SiteLink::read_journal_for_copy(Instant end) {
 void SiteLink::take_copy() {
   active::Site& site = context_.data.site();
   const std::size_t before = site.journal().section_bytes();
-  const Slots taken =
-      active::take_copy(site, arrived_copy(), to_copy_, replayer_, protocol_ >= 3, context_.data);
+  const Slots taken = active::take_copy(site, arrived_copy(), to_copy_, replayer_, context_.data);
   context_.copied_bytes += site.journal().section_bytes() - before;
   // The writes that were read for a long replay take time to free.
   auto held = context_.new_charge();

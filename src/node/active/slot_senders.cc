@@ -20,8 +20,7 @@ void SlotSenders::Sender::on_chunk(const Chunk& chunk) {
   bytes += chunk->size();
 }
 
-void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots,
-                        unsigned protocol) {
+void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots) {
   Node& node = context_.node;
   const active::Site& site = context_.data.site();
   for (Sender& earlier : senders_)
@@ -40,11 +39,7 @@ void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots,
   sender.snapshot_time = site.time_at(context_.data.now());
   for (auto* const charge : {&sender.unsent, &sender.stepped, &sender.state_bytes})
     *charge = context_.new_charge();
-  sender.unpacked = site.begin_packing(slots, protocol >= 3);
-  if (protocol < 3) {
-    pack_state(sender, Instant::max());
-    sender.first_part_min = sender.bytes;
-  }
+  sender.unpacked = site.begin_packing(slots);
   sender.walk = std::make_unique<RdbWalk>(node, options, context_.data.now());
   sender.walk->add_target(sender);
   ask(client);
@@ -137,8 +132,7 @@ bool SlotSenders::step(Sender& sender) {
 }
 
 void SlotSenders::send(Sender& sender) {
-  const std::size_t most =
-      sender.unpacked != nullptr ? 0 : kPartBytes + std::exchange(sender.first_part_min, 0);
+  const std::size_t most = sender.unpacked != nullptr ? 0 : kPartBytes;
   const std::size_t size = std::min(sender.bytes, most);
   std::string part(1, '\0');
   part.reserve(part.size() + size);

@@ -27,7 +27,7 @@ class SlotSenders {
 
   // Begins a snapshot of the slots, and replies to the client when the first part is ready. The
   // caller must be alone on the node.
-  void begin(const DeferredReply& client, const active::Slots& slots, unsigned protocol);
+  void begin(const DeferredReply& client, const active::Slots& slots);
   void ask(const DeferredReply& client);
   void end_all();
   bool on_turn();  // returns true if more work is ready
@@ -52,7 +52,6 @@ class SlotSenders {
     // The state of the slots is packed first, and then becomes the first chunk.
     std::shared_ptr<active::SavedSite> unpacked;
     std::string state;
-    std::size_t first_part_min = 0;  // version 2 of the protocol needs the state in one part
     std::shared_ptr<store::Charge> stepped, state_bytes;
     bool has_ended = false, has_failed = false;
     std::optional<DeferredReply> asking;

@@ -19,7 +19,7 @@ namespace banyan::active {
 // one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
 // adds covers and clocks. Version 4 adds revivals, and links sites that each have data at rest that
 // the other lacks. Version 5 adds documents.
-inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 5;
+inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 5;
 inline constexpr unsigned kProtocolOfDocuments = 5;
 
 using BySite = std::map<std::string, Progress>;

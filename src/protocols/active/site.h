@@ -94,9 +94,8 @@ class Site {
   bool load_part(Bytes part);
   bool end_loading();
   bool load(Bytes saved) { return load_part(saved) && end_loading(); }
-  // These two produce a packed SlotState, in pieces or at once. For an earlier version, which
-  // cannot use our traces, all trimmed writes count as at rest.
-  std::shared_ptr<SavedSite> begin_packing(const Slots& slots, bool has_traces = true) const;
+  // These two produce a packed SlotState, in pieces or at once.
+  std::shared_ptr<SavedSite> begin_packing(const Slots& slots) const;
   std::string pack(const Slots& slots) const { return begin_packing(slots)->all(); }
   // Only for a Site without a log, which works out a merge for another one.
   void replace(SlotState state);
@@ -148,7 +147,7 @@ class Site {
   void read_trim(Unpacker in);
   void trim_front(const Progress& stable);
   bool load_head(Unpacker& in);
-  void pack_around_sections(const Slots& slots, bool has_traces, Packer& head, Packer& tail) const;
+  void pack_around_sections(const Slots& slots, Packer& head, Packer& tail) const;
   void add_own(Bytes raw);
   void end_own();
   void add_last();

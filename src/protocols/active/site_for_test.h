@@ -120,7 +120,7 @@ class TestSite final : public Data {
     const std::string copy = make_copy(other.site().pack(slots), slots, other);
     Copy read = read_copy(copy);
     const std::size_t before = transactions;
-    CHECK(take_copy(*site_, read, slots, writer_ - 1, true, *this) == slots.slots() &&
+    CHECK(take_copy(*site_, read, slots, writer_ - 1, *this) == slots.slots() &&
           transactions == before + 1);
   }
 

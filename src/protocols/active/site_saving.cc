@@ -22,19 +22,18 @@ Protocols unpack_protocols(Unpacker& in) {
   return protocols;
 }
 
-void Site::pack_around_sections(const Slots& slots, bool has_traces, Packer& head,
-                                Packer& tail) const {
+void Site::pack_around_sections(const Slots& slots, Packer& head, Packer& tail) const {
   slots.slots().pack(head);
-  for (const Progress* const progress : {&has_, &trimmed_, has_traces ? &rested_ : &trimmed_})
+  for (const Progress* const progress : {&has_, &trimmed_, &rested_})
     progress->only(slots).pack(head);
   tail.number(0);
   merge_.pack(tail, slots);
-  traces_.pack(tail, has_traces ? slots : Slots());
+  traces_.pack(tail, slots);
 }
 
-std::shared_ptr<SavedSite> Site::begin_packing(const Slots& slots, bool has_traces) const {
+std::shared_ptr<SavedSite> Site::begin_packing(const Slots& slots) const {
   Packer head, tail;
-  pack_around_sections(slots, has_traces, head, tail);
+  pack_around_sections(slots, head, tail);
   confirmed_.only(slots).pack(tail);
   return std::make_shared<SavedSite>(std::move(head.bytes), journal_.sections(), slots.slots(),
                                      std::move(tail.bytes));
@@ -77,7 +76,7 @@ std::shared_ptr<SavedSite> Site::begin_saving() const {
   for (const std::uint64_t number : {clock_, stamp_}) out.number(number);
   for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
     out.number(number);
-  pack_around_sections(has_, true, out, tail);
+  pack_around_sections(has_, out, tail);
   home_moves_.pack(tail);
   lost_.pack(tail);
   confirmed_.pack(tail);

@@ -62,7 +62,7 @@ Progress merge_again(const Site& site, Bytes packed, const SlotState& state, Blo
 }
 
 // Returns the preparation of the copy, or null if the copy cannot be read or has other slots.
-Copy::Preparation* preparation_of(const Site& site, Copy& copy, bool may_cover, Data& data) {
+Copy::Preparation* preparation_of(const Site& site, Copy& copy, Data& data) {
   if (copy.preparation != nullptr &&
       copy.preparation->forgets == site.journal().sections().forgets())
     return copy.preparation.get();
@@ -76,8 +76,7 @@ Copy::Preparation* preparation_of(const Site& site, Copy& copy, bool may_cover, 
     if (name.first >= data.keyspace().database_count() ||
         state->slots.at(store::slot_of(name.second)) == nullptr)
       return nullptr;
-  // Without a cover, other sites will still send their own writes.
-  LackedWrites ours(state->has, site.trimmed().only(state->slots), may_cover ? "" : site.name());
+  LackedWrites ours(state->has, site.trimmed().only(state->slots));
   Traces theirs = state->traces;
   copy.preparation = std::make_unique<Copy::Preparation>(
       *std::move(state), site.journal().sections().forgets(), std::move(ours), std::move(theirs));
@@ -174,7 +173,7 @@ Slots next_piece(const Site& site, const Slots& slots, std::size_t journal_bytes
   return piece;
 }
 
-// Each key begins with a 0, which tells versions 1 and 2 of the protocol that its value follows.
+// The 0 that begins each key has no meaning, but every version of the protocol expects it.
 std::string make_copy(Bytes state, const Slots& slots, Data& data) {
   Packer out;
   out.text(state);
@@ -205,9 +204,9 @@ Copy read_copy(Bytes bytes) {
   return copy;
 }
 
-bool prepare_copy(Site& site, Copy& copy, bool may_cover, std::size_t work, Data& data) {
+bool prepare_copy(Site& site, Copy& copy, std::size_t work, Data& data) {
   constexpr std::size_t kLeftMax = 1024;
-  Copy::Preparation* const prepared = preparation_of(site, copy, may_cover, data);
+  Copy::Preparation* const prepared = preparation_of(site, copy, data);
   if (prepared == nullptr || prepared->is_ready || !needs_replay(site, prepared->state))
     return true;
   if (!trace_theirs(site, *prepared, work)) return false;
@@ -223,9 +222,8 @@ bool prepare_copy(Site& site, Copy& copy, bool may_cover, std::size_t work, Data
              read <= kLeftMax || read >= std::exchange(prepared->read_in_last_round, read);
 }
 
-Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, bool may_cover,
-                Data& data) {
-  Copy::Preparation* const prepared = preparation_of(site, copy, may_cover, data);
+Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, Data& data) {
+  Copy::Preparation* const prepared = preparation_of(site, copy, data);
   if (prepared == nullptr) return {};
   const SlotState& state = prepared->state;
   const Slots& slots = state.slots;
@@ -236,7 +234,7 @@ Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, bool
     (void)trace_theirs(site, *prepared, work);
     (void)site.index_some(SIZE_MAX);
     if (prepared->next) (void)read_round(site, copy, work);
-    replay.emplace(site, state, prepared->ours, prepared->theirs, may_cover, data);
+    replay.emplace(site, state, prepared->ours, prepared->theirs, data);
   }
   add_our_keys(copy, slots, data);
   for (auto each = copy.keys.begin(); replay && each != copy.keys.end(); ++each) {

@@ -60,11 +60,10 @@ Copy read_copy(Bytes bytes);
 
 // Reads about `work` of the writes that take_copy() will need. Returns true if little is left, or
 // if clients write faster than this reads. The site may go on working between two calls.
-bool prepare_copy(Site& site, Copy& copy, bool may_cover, std::size_t work, Data& data);
+bool prepare_copy(Site& site, Copy& copy, std::size_t work, Data& data);
 // Applies a copy, and returns the slots that it contained. The result is empty if the copy cannot
 // be read or has slots outside `wanted`. `writer` is used only for the replays of this copy.
-// `may_cover` is false if the other site knows no Cover. It does what prepare_copy() has left.
-Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, bool may_cover,
-                Data& data);
+// It does what prepare_copy() has left.
+Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, Data& data);
 
 }  // namespace banyan::active

@@ -138,7 +138,7 @@ class KeyReplay {
       adds_entries_ = adds_entries_ || each.edit.type == Type::stream;
       needs_elements_ =
           needs_elements_ || each.is_by_index() || each.write.name == short_name("linsert");
-      if (!each.is_by_index()) return out_.may_cover || each.edit.type != Type::stream;
+      if (!each.is_by_index()) return true;
       return (each.write.note && each.write.note->content.contains('#')) ||
              (!key_.is_contested() && step.site == steps_[0].site);
     });
@@ -443,8 +443,7 @@ void Replayed::add_write(unsigned number, Bytes commands) {
     resp::append_command(writes, {"SELECT", std::to_string(number)});
   Packer dot;
   origin.pack(dot);
-  if (may_cover && !commands.empty())
-    resp::append_command(writes, {"PING", note_text(Note::origin, dot.bytes)});
+  if (!commands.empty()) resp::append_command(writes, {"PING", note_text(Note::origin, dot.bytes)});
   writes += commands;
 }
 

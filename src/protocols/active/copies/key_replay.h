@@ -20,7 +20,6 @@ struct Replayed {
   void set_aside(unsigned number, Bytes value);
 
   Block outcome;
-  const bool may_cover;
   std::string writes{};
   unsigned database = 0;
   Dot origin{};  // of the following writes

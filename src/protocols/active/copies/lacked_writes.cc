@@ -72,10 +72,9 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
   if (std::exchange(key.origin_section, from.number) != from.number || write.origin.time != 0)
     key.origin = write.origin;
   const Dot origin = first_dot_of(dot, key.origin);
-  const bool is_replayed = only_site_.empty() || section.site == only_site_;
   if (const std::optional<Fold> fold = Fold::in(write)) {
-    if (is_replayed && !seen->has(fold->last)) key.writes.add(*fold);
-    key.is_whole = key.is_whole || (is_replayed && fold->is_split_by(*seen));
+    if (!seen->has(fold->last)) key.writes.add(*fold);
+    key.is_whole = key.is_whole || fold->is_split_by(*seen);
     return true;
   }
   if (seen->has(origin)) return note_shared(key, dot, write), true;
@@ -85,7 +84,7 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
     const ReplayedKey::Step step{dot, origin, write.raw, word, section.site, true};
     const Edit edit = word == 0 ? Edit{.action = Edit::Action::remove_key} : read_edit(write, word);
     trace(key, step, edit);
-    if (!is_replayed || (is_whole && from.obsolete.at(slot) != nullptr)) return true;
+    if (is_whole && from.obsolete.at(slot) != nullptr) return true;
     if (write.words[0] == resp::kDeletionOfEmptied) return key.writes.on_emptied(dot), true;
     key.is_whole = key.is_whole || is_whole;
     note_replayed(key, slot, author_of(section, write, name.second), edit);

@@ -16,10 +16,9 @@ namespace banyan::active {
 
 class LackedWrites {
  public:
-  // `known` is what the other site has, and `trimmed` what has left our journal. Unless `only_site`
-  // is empty, the writes of other sites than that one are not replayed.
-  LackedWrites(Progress known, Progress trimmed, std::string only_site)
-      : known_(std::move(known)), trimmed_(std::move(trimmed)), only_site_(std::move(only_site)) {}
+  // `known` is what the other site has, and `trimmed` what has left our journal.
+  LackedWrites(Progress known, Progress trimmed)
+      : known_(std::move(known)), trimmed_(std::move(trimmed)) {}
 
   // Reads the writes that the key has got since the last call, as far as the journal is indexed.
   // Each takes some of the `work`. Returns false if that has run out. For `has_rivals`, see
@@ -68,7 +67,6 @@ class LackedWrites {
   static void trace(Key& key, const ReplayedKey::Step& step, const Edit& edit);
 
   const Progress known_, trimmed_;
-  const std::string only_site_;
   std::map<KeyName, Key> keys_;
   std::set<std::string, std::less<>> sites_;
   std::optional<Source> source_;

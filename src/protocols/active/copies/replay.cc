@@ -7,13 +7,13 @@
 namespace banyan::active {
 
 Replay::Replay(const Site& site, const SlotState& theirs, LackedWrites& ours,
-               const Traces& their_all, bool may_cover, Data& data)
+               const Traces& their_all, Data& data)
     : site_(site),
       theirs_(theirs),
       ours_(ours),
       their_all_(their_all),
       data_(data),
-      out_{Block(data), may_cover} {}
+      out_{Block(data)} {}
 
 void Replay::remember(const KeyName& name) {
   const auto& [database, key] = name;
@@ -30,9 +30,7 @@ void Replay::remember(const KeyName& name) {
 }
 
 void Replay::add_our_steps(const Progress& merged) {
-  // Without a cover, other sites will still send their own writes.
-  if (!theirs_.has.has(merged))
-    unmerged_.emplace(merged, site_.trimmed(), out_.may_cover ? "" : site_.name());
+  if (!theirs_.has.has(merged)) unmerged_.emplace(merged, site_.trimmed());
   for (auto& [name, key] : keys_) {
     std::size_t work = SIZE_MAX;
     if (unmerged_) (void)unmerged_->read(site_.journal(), name, true, work);
@@ -87,9 +85,7 @@ void Replay::report_flushes(const Progress& merged) {
   }
   for (const auto& [ref, database] : flushes) {
     const Section section = journal.at(journal.number_of(ref));
-    if (section.lacking_in(merged).at(slot) == nullptr ||
-        (!out_.may_cover && section.site != site_.name()))
-      continue;
+    if (section.lacking_in(merged).at(slot) == nullptr) continue;
     data_.on_conflict({Conflict::Kind::uncertain, database, "", "",
                        upper(journal.writes_from(ref, database).next()->words[0]),
                        std::string(section.site)});
@@ -122,7 +118,7 @@ void Replay::write(const Progress& merged, Writer writer, bool has_functions, Bl
     section.time = std::max(section.time, span.seen.latest() + 1);
     section.from = std::max(section.from, span.seen.of(writer));
   }
-  section.bytes = out_.writes.insert(0, out_.may_cover ? cover_.command() : "");
+  section.bytes = out_.writes.insert(0, cover_.command());
   section.to = section.from + section.bytes.size();
   Packer note;
   section.pack(note);
@@ -164,7 +160,6 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
 
 // These follow the writes to the key, because a removal ends the folds before it.
 void Replay::write_folds(const KeyName& name, const ReplayedKey& key) {
-  if (!out_.may_cover) return;
   for (const Fold& fold : key.folds) {
     out_.origin = {.time = fold.last.time};
     out_.add_write(name.first, fold.command(name.second));

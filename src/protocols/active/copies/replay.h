@@ -24,7 +24,7 @@ class Replay {
   // `ours` has read all writes to the keys that they lack. `their_all` has the traces of all their
   // writes, including those in their journal.
   Replay(const Site& site, const SlotState& theirs, LackedWrites& ours, const Traces& their_all,
-         bool may_cover, Data& data);
+         Data& data);
 
   // Call this for each key of either site, before it is replaced.
   void remember(const KeyName& name);

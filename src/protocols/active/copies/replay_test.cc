@@ -39,14 +39,12 @@ class SlowCopy {
 
   bool prepare() {
     const std::size_t before = writes_read(), transactions = site_.transactions;
-    const bool is_ready = prepare_copy(site_.site(), copy_, true, kWork, site_);
+    const bool is_ready = prepare_copy(site_.site(), copy_, kWork, site_);
     EXPECT_LE(writes_read() - before, kWork);
     EXPECT_EQ(site_.transactions, transactions);
     return is_ready;
   }
-  void take() {
-    EXPECT_EQ(take_copy(site_.site(), copy_, Slots::all(), 7, true, site_), Slots::all());
-  }
+  void take() { EXPECT_EQ(take_copy(site_.site(), copy_, Slots::all(), 7, site_), Slots::all()); }
   std::size_t writes_read() const {
     return copy_.preparation ? copy_.preparation->ours.count() : 0;
   }
