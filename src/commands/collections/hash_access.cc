@@ -19,8 +19,13 @@ bool erase_if_empty(Database& db, const Key& key) {
 // When the last field has expired, other active sites may have added more. They learn from the DEL
 // that the key, with its expiry time, was gone here.
 static void erase_if_all_expired(Database& db, const Key& key) {
-  if (erase_if_empty(db, key) && db.context().site != nullptr)
-    db.context().effects.before({resp::kDeletionOfEmptied, key.text});
+  Context& context = db.context();
+  if (const Entry* const entry = context.site != nullptr ? db.peek(key) : nullptr;
+      entry != nullptr && HashView(entry->body()).size() == 0) {
+    context.site->before_expiry(context, db.number(), *entry, {});
+    context.effects.before({resp::kDeletionOfEmptied, key.text});
+  }
+  (void)erase_if_empty(db, key);
 }
 
 // The field must still be in the hash.

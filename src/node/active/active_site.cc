@@ -290,6 +290,7 @@ bool ActiveSite::on_turn() {
   more = senders_->on_turn() || is_reading_ || more;
   if (!leads_) return data().trim_alone_if_full() || more;
   more = uses_->on_turn() || more;
+  if (!data().site().may_revive) horizon_->note_protocols(peers_);
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
   if (catch_up_->is_waiting() && !context_->served.empty())
@@ -417,11 +418,14 @@ bool ActiveSite::maintain() {
   context_->is_trimming = false;
   if (!context_->may_write() || (site.is_at_rest() && !data().peers().has_new_confirmation()))
     return false;
+  if (!site.journal().parkings().empty()) follow_clocks();
   const active::Peers::Limit limit = journal_limit();
   const bool was_whole = site.rested().has(site.trimmed());
   data().alone([&] {
     context_->is_trimming =
-        site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());
+        site.write_repairs(data(), kRepairBytesAtOnce) ||
+        site.restore_early(data().peers().stable(), horizon_->certain(), data()) ||
+        data().peers().trim(limit, data());
     if (!context_->is_trimming) site.write_floor(data().peers().confirmed(), data());
   });
   if (was_whole && !site.rested().has(site.trimmed()))

@@ -21,30 +21,30 @@ bool ExpiryHorizon::is_away(SitePeer& peer, std::int64_t lag_ms) {
   return true;
 }
 
-// The versions are logged, because they must be known after a restart during an outage. Returns
-// true if all linked sites are known to answer expiries.
-bool ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
-  const active::Site& site = context_.data.site();
+// The versions are logged, because they must be known after a restart during an outage.
+void ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
+  active::Site& site = context_.data.site();
   active::Protocols protocols;
-  bool can_all_revive = true;
+  protocol_ = active::kNewestProtocol;
   for (const SitePeer& peer : peers) {
     if (peer.addresses().empty() || site.given_up().contains(peer.name())) continue;
     const auto known = site.protocols().find(peer.name());
     const unsigned version =
         peer.protocol() != 0 || known == site.protocols().end() ? peer.protocol() : known->second;
     if (version != 0) protocols[peer.name()] = version;
-    can_all_revive = can_all_revive && version >= active::kProtocolOfRevivals;
+    protocol_ = std::min(protocol_, version);
   }
+  site.may_revive = protocol_ >= active::kProtocolOfRevivals;
   if (protocols != site.protocols() && context_.may_write())
     context_.data.alone([&] { active::write_protocols(protocols, context_.data); });
-  return can_all_revive;
 }
 
 // A site cannot renew data that have expired by its own clock, provided that it has the write which
 // set their deadline. That write is not later than the deadline.
 void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
   const UnixMs now = context_.data.now();
-  const bool may_go_ahead = note_protocols(peers) && !is_catching_up;
+  note_protocols(peers);
+  const bool may_go_ahead = context_.data.site().may_revive && !is_catching_up;
   certain_ = of_deletions_ = store::kNever;
   absence_.sites.clear();
   for (SitePeer& peer : peers) {
@@ -57,38 +57,23 @@ void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
   if (of_deletions_ > certain_) deleted_until_ = std::min(of_deletions_, now);
 }
 
-// Only the last few writes to the key are searched, so the answer may be false although it is true.
-bool ExpiryHorizon::Absence::has_begun_without_them(const active::Journal& journal,
-                                                    unsigned database, Bytes key) const {
-  active::Journal::Ref ref = journal.last_of(database, key);
-  for (int left = 8; left > 0 && ref != 0 && journal.is_kept(ref); --left) {
-    const active::Section section = journal.at(journal.number_of(ref));
-    if (section.time <= since || std::ranges::count(sites, section.site) > 0) return false;
-    active::Writes writes = journal.writes_from(ref, database);
-    const active::Write& write = *writes.next();
-    const std::size_t word = write.keys().first;
-    if (word != 0 && write.words[word] == key && active::read_edit(write, word).begins_key)
-      return true;
-    ref = journal.before(ref);
-  }
-  return false;
-}
-
-// A site that was forgotten may return, with renewals of any age. Only the main worker may read the
-// journal, and it is the one that deletes the keys which no client asks for.
+// A site that was forgotten may return with renewals of any age, until it needs a copy anyway. Only
+// the main worker may read the journal, and it deletes the keys that no client asks for.
 void ExpiryHorizon::apply() {
   SiteData& data = context_.data;
-  data.rules().expiries() = {
-      .final_before = data.site().given_up().empty() ? certain_ : 0,
-      .may_lack_keys = may_lack_keys(),
-      .is_unshared = [&data, main = &context_.node.main_worker().dispatcher().context(),
-                      certain = certain_, horizon = of_deletions_,
-                      absence = absence_](const commands::Context& of, unsigned database, Bytes key,
-                                          UnixMs deadline) {
-        return deadline < certain ||
-               (deadline < horizon && &of == main &&
-                absence.has_begun_without_them(data.site().journal(), database, key));
-      }};
+  const active::Site& site = data.site();
+  active::LifetimeLog& log = data.rules().lifetimes();
+  const bool may_return = !site.given_up().empty() && site.confirmed().has(site.rested());
+  data.read();
+  log.has_parked = !site.journal().parkings().empty();
+  log.horizon = {.final_before = may_return ? 0 : certain_, .may_lack_keys = may_lack_keys()};
+  if (protocol_ < active::kProtocolOfLocalExpiries) return;
+  log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(),
+                        absence = absence_](const commands::Context& of, unsigned database,
+                                            Bytes key, bool is_field) {
+    if (&of != main) return active::Expiry::parking;
+    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key, is_field);
+  };
 }
 
 }  // namespace banyan::node

@@ -3,9 +3,9 @@
 //
 // The rule     Data are deleted when no renewal can arrive any more, because this site has all
 //              writes that the others made before the deadline. A site that is away is not waited
-//              for, or its absence would fill the memory of the others. If it has renewed the data,
-//              it sends them again (protocols/active/expiry.h). A site of an earlier version cannot
-//              do that, and is always waited for.
+//              for, or its absence would fill the memory of the others. The data are parked for the
+//              case that it has renewed them (protocols/active/expiry.h). A site of version 0.3.0,
+//              or of an unknown version, is always waited for.
 // Threads      The main worker's thread, inside the gate.
 #pragma once
 
@@ -20,6 +20,8 @@ class ExpiryHorizon {
   // Call this in each tick of a primary. A site that is catching up waits for all others, because
   // the renewals that it has missed are on their way.
   void advance(std::list<SitePeer>& peers, bool is_catching_up);
+  // Call this before a merge, unless all sites are known to understand revivals.
+  void note_protocols(const std::list<SitePeer>& peers);
   // No renewal can arrive for data with an earlier deadline. It is 0 until this node has met all
   // sites.
   UnixMs certain() const { return certain_; }
@@ -36,18 +38,12 @@ class ExpiryHorizon {
     active::Time time = 0;  // the same, as the time of a write
   };
   bool is_away(SitePeer& peer, std::int64_t lag_ms);
-  bool note_protocols(const std::list<SitePeer>& peers);
-  // The sites that are away, and the time after which no write has reached them.
-  struct Absence {
-    std::vector<std::string> sites;
-    active::Time since = 0;
-    bool has_begun_without_them(const active::Journal& journal, unsigned database, Bytes key) const;
-  };
 
   SiteContext& context_;
   std::map<std::string, Heard> heard_;
   UnixMs certain_ = 0, of_deletions_ = 0;
-  Absence absence_;
+  active::Absence absence_;
+  unsigned protocol_ = 0;  // the lowest version of all sites; 0 if one is unknown
   UnixMs deleted_until_ = 1;  // an earlier primary may have deleted data, too
 };
 

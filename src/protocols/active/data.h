@@ -63,6 +63,7 @@ class Block {
   explicit Block(Data& data) : data_(data) {}
 
   Data& data() { return data_; }
+  bool empty() const { return commands_.empty(); }
   // Runs a command, and logs it if it succeeds.
   bool run(unsigned database, std::span<const Bytes> words);
   bool run(unsigned database, std::initializer_list<Bytes> words) {

@@ -230,10 +230,8 @@ void read_lifetime(const Write& write, Edit& edit) {
   edit.begins_cells = edit.action == Action::put || marked != Beginning::none;
   edit.is_emptied = write.words[0] == resp::kDeletionOfEmptied;
   if (!write.note) return;
-  if (edit.is_expiry && write.note->kind == Note::below) {
-    edit.expired_value = write.note->content;
-    edit.expired_at = parse_int(take_until(edit.expired_value, '='));
-  }
+  if (Bytes content = write.note->content; edit.is_expiry && write.note->kind == Note::below)
+    edit.expired_at = parse_int(take_until(content, '='));
   if (edit.action != Action::deadline && edit.change != Change::field_deadline) return;
   const std::optional<Revival> revival = Revival::of(write);
   if (!revival || edit.cells.empty()) return;

@@ -71,7 +71,6 @@ struct Edit {
   bool begins_key = false, begins_cells = false;
   bool is_revival = false;             // `action` then describes only its command
   std::optional<UnixMs> expired_at{};  // not set if the removal is final
-  Bytes expired_value{};
 
   bool removes_key() const { return replaces || action == Action::remove_key; }
   bool is_by_client() const { return !is_expiry && !is_emptied; }

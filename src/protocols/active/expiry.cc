@@ -25,8 +25,6 @@ std::string deadline_command(const Lifetime& of, UnixMs deadline) {
 
 }  // namespace
 
-// ---- Expiries.
-
 Lifetime Lifetime::of(const Edit& expiry) {
   if (expiry.action == Edit::Action::remove_key) return {expiry.key};
   return {expiry.key, expiry.cells[0].name};
@@ -51,33 +49,24 @@ std::string Lifetime::value_in(const store::Entry& entry) const {
   return commands += deadline_command(*this, found->expiry);
 }
 
-std::string Lifetime::expiry_note(const store::Entry& entry, UnixMs deadline,
-                                  bool may_be_shared) const {
-  constexpr std::size_t kValueBytesMax = 1024 * 1024, kSamples = 5;
-  std::string note = std::string(resp::kExpiryNotePrefix) + std::to_string(deadline);
-  if (!may_be_shared || (!field && entry.memory_bytes(kSamples) > kValueBytesMax)) return note;
-  return (note += '=') += value_in(entry);
+std::string Lifetime::expiry_note(const store::Entry& entry, Expiry kind) const {
+  constexpr std::size_t kParkedBytesMax = 32 * 1024 * 1024, kSamples = 5;
+  std::string note(resp::kExpiryNotePrefix);
+  if (kind != Expiry::final) note += std::to_string(deadline_in(&entry).value_or(kNoExpiry));
+  if (kind != Expiry::parking || (!field && entry.memory_bytes(kSamples) > kParkedBytesMax))
+    return note;
+  return (note += kParkedMark) += value_in(entry);
 }
 
-std::string Lifetime::expiry_command(const store::Entry& entry) const {
-  return expiry_command(entry, deadline_in(&entry).value_or(kNoExpiry));
-}
-
-std::string Lifetime::expiry_command(const store::Entry& entry, UnixMs deadline) const {
-  return resp::encode_command({"PING", expiry_note(entry, deadline, true)}) +
+std::string Lifetime::expiry_command(UnixMs deadline) const {
+  return resp::encode_command({"PING", note_text(Note::below, std::to_string(deadline))}) +
          (field ? resp::encode_command({resp::by_server("HDEL"), key, *field})
                 : resp::encode_command({resp::by_server("DEL"), key}));
 }
 
-// ---- Revivals.
-
 std::string Lifetime::revival_command(const store::Entry& entry, const Dot& expiry) const {
-  return revival_command(value_in(entry), deadline_in(&entry).value_or(kNoExpiry), expiry);
-}
-
-std::string Lifetime::revival_command(Bytes value, UnixMs deadline, const Dot& expiry) const {
-  return resp::encode_command({"PING", Revival{expiry, value}.note()}) +
-         deadline_command(*this, deadline);
+  return resp::encode_command({"PING", Revival{expiry, value_in(entry)}.note()}) +
+         deadline_command(*this, deadline_in(&entry).value_or(kNoExpiry));
 }
 
 }  // namespace banyan::active

@@ -1,23 +1,16 @@
-// Expiry between sites, and the commands with which a site ends a lifetime or revives data.
+// The commands with which a site ends a lifetime or revives data. The rules and an example are in
+// docs/internals/protocols/active-sites.md.
 //
-// If an expiry travelled as a plain deletion, it would wipe sessions that another site has renewed.
-// Hiding expired data until all sites agree would fill the memory during an outage. Writing the
-// renewed key again would beat concurrent deletions, and bring popped elements back.
-//
-// The rule     The end of a lifetime is not a write. It stands only if no other site has renewed
-//              the key or field in time (renewals.h).
-// How it works A site that deletes expired data while a renewal may be on its way logs an *expiry*,
-//              which is a removal that names the deadline. Other sites merge it like any removal,
-//              unless they hold the data with a renewal that its author had not seen. Such a site
-//              keeps the data, and answers in the same transaction with a *revival*, which carries
-//              them to the sites that have dropped them. A revival adds nothing of its own: it only
-//              shows again what the expiry had removed, so concurrent writes act on it as if the
-//              data had never been gone.
-//              An expiry also holds the value, if that is small and other sites may have had it. A
-//              site that gets the renewal after the expiry *recalls* the data from there, and
-//              writes a revival too. The renewal then counts even if its own site is lost.
-// Formats      The notes are of kinds that all versions count as parts of a write. The command of a
-//              revival only repeats the deadline, so replicas and loaders can run it.
+// Vocabulary   An *expiry* is a deletion by the server, with a note in front of it. A *local* one
+//              frees memory in its own site and is not a write. It is *final* if no renewal can
+//              arrive any more, and otherwise it *parks* the value in the journal (parked_data.h).
+//              A *shared* expiry is merged like any removal, and only a site whose clients have
+//              written the key logs one. A site that holds the data with a renewal that the author
+//              had not seen (renewals.h) keeps them, and answers with a *revival*, which carries
+//              them to the sites that have dropped them.
+// Formats      The notes are of kinds that all versions count as parts of a write. Version 0.4.0
+//              takes each expiry for a shared one. The command of a revival only repeats the
+//              deadline, so replicas and loaders can run it.
 // Threads      None; pure functions.
 #pragma once
 
@@ -25,6 +18,8 @@
 #include "protocols/active/lifetime_marks.h"
 
 namespace banyan::active {
+
+enum class Expiry : std::uint8_t { final, parking, shared };
 
 // A key, or one field of it.
 struct Lifetime {
@@ -35,15 +30,13 @@ struct Lifetime {
   static Lifetime of(const Edit& expiry);
   // `entry` is the entry of the key. Returns nullopt if the key or field is missing.
   std::optional<UnixMs> deadline_in(const store::Entry* entry) const;
+  std::string expiry_command(UnixMs deadline) const;  // a shared one
   // The following require that the key or field exists. This one returns the commands that create
   // it.
   std::string value_in(const store::Entry& entry) const;
-  std::string expiry_note(const store::Entry& entry, UnixMs deadline, bool may_be_shared) const;
-  std::string expiry_command(const store::Entry& entry) const;
-  // The same for data that have lost this deadline in a merge.
-  std::string expiry_command(const store::Entry& entry, UnixMs deadline) const;
+  // The expiry is shared if the value is too large to be parked.
+  std::string expiry_note(const store::Entry& entry, Expiry kind) const;
   std::string revival_command(const store::Entry& entry, const Dot& expiry) const;
-  std::string revival_command(Bytes value, UnixMs deadline, const Dot& expiry) const;
 };
 
 inline bool has_passed(UnixMs deadline, UnixMs now) {

@@ -72,11 +72,11 @@ constexpr ExpiryStory kExpiryStories[] = {
     {"RPUSH k x", "a PEXPIRE k 900 | +200 | b RPUSH k y | a<b | b DEL k", ""},
     {"XADD k 1-1 f x", "a PEXPIRE k 900 | +200 | b XADD k 2-1 f z | a<b | b DEL k", ""},
     {"HSET k f 1", "a PEXPIRE k 900; DEL k | +200 | b HSET k g 1", "g=1"},
-    // The ZADD makes the SADD of c void, so it must not end the revival, not even in c.
+    // The ZADD makes the SADD of c void, and the ZREM then ends the key there with its renewal.
     {"DEL k",
      "a SADD k x; PEXPIRE k 60 | b ZADD k 1 z; ZREM k z; SADD k x | c<a | c PEXPIRE k 900 | "
      "c SADD k x | b<a | +200 | b SADD k y | a<b | a<c | b<a | c<b",
-     "x y"},
+     "y"},
     // Nobody has renewed the data, or the renewal has ended as well.
     {"SADD k old", "+200 | a SADD k x; PEXPIRE k 900 | b!", "x"},
     {"SADD k old", "a PEXPIRE k 150 | b SADD k older | +200 | b SADD k x", "x"},
@@ -172,36 +172,37 @@ TEST(Expiry, a_replayed_removal_spares_what_its_author_had_not_seen) {
 
 // Site a never learns of the expiry.
 TEST(Expiry, a_renewal_counts_although_its_site_is_lost) {
-  constexpr ExpiryStory kRecalled[] = {
-      {"SET k 5", "a INCR k; PEXPIRE k 900 | b INCRBY k 10 | +200 | b INCRBY k 100", "116"},
-      {"HSET k f 3 g 2", "a HDEL k g; PERSIST k | +200 | b HINCRBY k f 1", "f=4"},
-      {"RPUSH k x y z", "a LPOP k; LSET k 0 w; PEXPIRE k 900 | +200 | b RPUSH k u v; LPOP k",
-       "w z v"},
-      {"RPUSH k x", "a PEXPIRE k 900 | +200 | b! | c!", "x"},
+  constexpr ExpiryStory kRestored[] = {
+      {"SET k 5", "a INCR k; PEXPIRE k 900 | b INCRBY k 10 | +200 | b! | c!", "16"},
+      {"HSET k f 3 g 2", "a HDEL k g; PERSIST k | +200 | b!", "f=3"},
+      {"RPUSH k x y z", "a LPOP k; LSET k 0 w; PEXPIRE k 900 | b RPUSH k u | +200 | b!", "w z u"},
       {"XADD k 1-1 f x; XGROUP CREATE k g 0", "a PEXPIRE k 900 | +200 | b!", "1-1=x g@0-0"},
       {"HSET k f 1 g 1; HPEXPIRE k 50 FIELDS 2 f g",
        "a PERSIST k; HPEXPIRE k 900 FIELDS 2 f g | +60 | b!", "f=1 g=1"},
-      {"SADD k x", "a PEXPIRE k 900 | +200 | b SADD k y; DEL k", ""},
+      {"SADD k x", "a PEXPIRE k 900 | +200 | b! | b DEL k", ""},
       {"SADD k x", "a PEXPIRE k 150 | +200 | b!", ""}};
   TestSites sites(3);
-  for (const ExpiryStory& story : kRecalled) {
+  for (const ExpiryStory& story : kRestored) {
     SCOPED_TRACE(fmt::format("{} | {}", story.shared, story.steps));
     for (TestSite& site : sites) site.start();
     play(sites, fmt::format("a {}; PEXPIRE k 100", story.shared));
     ASSERT_TRUE(sites.settle());
-    play(sites, fmt::format("{} | b<a | c<b | b<c | c<b", story.steps));
+    play(sites, fmt::format("{} | b<a | c<b | b<c | b! | c!", story.steps));
     EXPECT_EQ(value_of(sites[1], "k"), story.outcome);
     EXPECT_EQ(sites[1].content(), sites[2].content());
   }
 }
 
-TEST(Expiry, the_site_that_has_renewed_a_key_never_changes_it) {
+TEST(Expiry, a_site_without_clients_has_nothing_to_say) {
   TestSites sites(2);
-  play(sites, "a HSET k f 1 g 2; PEXPIRE k 100 | b<a | a PEXPIRE k 900 | +200 | b!");
-  const std::size_t before = sites[0].commands_run;
+  play(sites, "a HSET k f 1 g 2; PEXPIRE k 100 | b<a | a PEXPIRE k 900 | +200 | b! | b<a");
+  const Progress before = sites[0].site().has();
+  const std::size_t commands = sites[0].commands_run;
   play(sites, "a<b");
-  EXPECT_EQ(sites[0].commands_run - before, 1U);  // the deadline is repeated
-  EXPECT_EQ(value_of(sites[0], "k"), "f=1 g=2");
+  EXPECT_EQ(sites[0].commands_run, commands);
+  EXPECT_EQ(sites[0].site().has().at(0)->of(sites[0].site().last_own().writer),
+            before.at(0)->of(sites[0].site().last_own().writer));
+  for (TestSite& site : sites) EXPECT_EQ(value_of(site, "k"), "f=1 g=2");
 }
 
 TEST(Expiry, a_clock_that_is_ahead_ends_a_lifetime_only_for_a_client_that_writes) {
@@ -209,18 +210,21 @@ TEST(Expiry, a_clock_that_is_ahead_ends_a_lifetime_only_for_a_client_that_writes
   play(sites, "a SET idle 1 PX 100; SET hits 9 PX 100 | b<a");
   sites[1].clock() += 500;
   play(sites, "b INCR hits | b! | a<b | b<a");
+  for (TestSite& site : sites) site.maintain();
+  play(sites, "a PERSIST idle");
+  ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) EXPECT_EQ(value_of(site, "idle") + value_of(site, "hits"), "11");
 }
 
 TEST(Expiry, nothing_is_revived_beside_a_site_that_would_ignore_it) {
   TestSites sites(2);
   for (TestSite& site : sites) {
-    write_protocols({{"c", kProtocolOfRevivals - 1}}, site);
-    site.fail_over();
+    site.site().may_revive = false;
+    site.lifetimes().horizon.choose = nullptr;
   }
   play(sites, "a SET k v PX 100 | b<a | a PEXPIRE k 900 | +200 | b!");
   ASSERT_TRUE(sites.settle() && sites.agree());
-  EXPECT_EQ(value_of(sites[0], "k"), "");
+  EXPECT_EQ(value_of(sites[0], "k") + sites[0].dropped, "[v until:1700000000903]");
 }
 
 // ---- Random histories.
@@ -269,7 +273,7 @@ class RandomExpiries {
           std::to_string(1001 + (is_removal ? rng_.between(0, step) : step));
       if (!is_removal)
         for (const char* const key : {"k", "twin"}) call(site, command(adds, key, element));
-      else if (call(site, command(removes, "k", element)) != ":0\r\n")
+      else if (has(site, element) && call(site, command(removes, "k", element)) != ":0\r\n")
         removed.push_back(element);
       call(site, {"PEXPIRE", "k", "60", "NX"});
     }
@@ -282,6 +286,11 @@ class RandomExpiries {
   }
 
  private:
+  bool has(std::size_t site, const std::string& element) {
+    return sites_[site].call({"EXISTS", "k"}) != ":0\r\n" &&
+           value_of(sites_[site], "k").contains(element);
+  }
+
   static TestWords command(Bytes text, const std::string& key, const std::string& element) {
     TestWords words = commands_in(text)[0];
     words.insert(words.begin() + 1, key);
@@ -347,9 +356,9 @@ TEST(Expiry, a_removal_outlasts_a_time_in_which_the_key_has_another_type) {
   for (TestSite& site : sites) site.start();
   play(sites,
        "c ZADD k 1 gone; PEXPIRE k 40 | +10 | a ZADD k 2 kept | a<c | +10 | c PERSIST k | "
-       "c ZREM k gone | +25 | a SADD k other");
+       "c ZADD k 3 too; ZREM k gone | +25 | a SADD k other");
   ASSERT_TRUE(sites.settle() && sites.agree());
-  EXPECT_EQ(value_of(sites[2], "k"), "kept=2");
+  EXPECT_EQ(value_of(sites[2], "k"), "kept=2 too=3");
 }
 
 TEST(Expiry, sites_agree_whatever_expires_and_is_renewed) {

@@ -2,8 +2,7 @@
 
 namespace banyan::active {
 
-// Returns the edits that a write makes to a key. There may be several, as in MSET a 1 a 2.
-static std::vector<Edit> edits_of(const Write& write, Bytes key) {
+std::vector<Edit> edits_of(const Write& write, Bytes key) {
   if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
   std::vector<Edit> edits;
   const Write::Keys keys = write.keys();

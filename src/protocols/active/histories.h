@@ -17,6 +17,8 @@ namespace banyan::active {
 using KeyName = std::pair<unsigned, std::string>;
 using Lists = std::map<KeyName, ListHistory>;
 
+// Returns the edits that a write makes to a key. There may be several, as in MSET a 1 a 2.
+std::vector<Edit> edits_of(const Write& write, Bytes key);
 Author author_of(const Section& section, const Write& write, Bytes key);
 
 class Histories {

@@ -6,9 +6,12 @@ namespace banyan::active {
 void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bool is_shown,
                       Findings& found) {
   is_shown_ = is_shown;
-  is_by_client_ = edit.is_by_client();
   is_new_to_list_ = list_ != nullptr && list_->begin(by, is_shown);
-  if (edit.removes_key()) remove_key(edit, by);
+  if (const Beginning ended = edit.is_addition ? ended_by(write) : Beginning::none;
+      ended != Beginning::none && !edit.replaces)
+    end_earlier_life(ended, edit, by, found);
+  is_by_client_ = edit.is_by_client();
+  if (edit.removes_key()) remove_key(edit, by, found);
   if (edit.begins_key) begin_key(edit, by);
   const std::vector<Dot> beaten = beaten_by(edit, by);
   const bool is_void = !beaten.empty();
@@ -72,11 +75,11 @@ std::size_t KeyHistory::memory_bytes() const {
 
 // ---- The whole key.
 
-void KeyHistory::remove_key(const Edit& edit, const Author& by) {
+void KeyHistory::remove_key(const Edit& edit, const Author& by, Findings& found) {
   const auto is_seen = [&](const Dot& dot) { return by.has_seen(dot); };
   removals_.add(by.dot);
   renewals_.remove_if(is_seen);
-  end_revivals(edit, by);
+  end_revivals(edit, by, found);
   // A revival of the key that survives has told the history all that the keyspace has.
   if (!is_shown_ && std::ranges::none_of(revivals_, &Standing::is_of_key) &&
       !std::exchange(knows_all_, true))
@@ -232,7 +235,7 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
     return;
   }
   remove_from(given.name, [&](const Dot& dot) { return by.has_seen(dot); });
-  end_revivals(given.name, edit, by);
+  end_revivals(given, edit, by, found);
   if (edit.begins_cells && edit.type == Type::hash) begin_field(given.name, by);
   cell.resets.add(by.dot);
   cell.repaired = {};

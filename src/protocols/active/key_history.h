@@ -18,6 +18,8 @@
 //              lifetime wins. Data that survive a removal keep the deadline that the key had in the
 //              site where they were added. A deadline is void if the key or field was begun anew
 //              (expiry.h) after that time, by a site that had not seen it.
+// Beginnings   A write that begins a key or field removes what its author had seen of it, because
+//              local expiries (expiry.h) are not part of the history.
 // Revivals     A revival (expiry.h) gives each cell a value, as a repair does, and the changes that
 //              it had not seen are applied to it. It is void where a client's put or removal is
 //              concurrent with it. The concurrent removals of the servers affect neither it nor
@@ -64,18 +66,8 @@ class KeyHistory {
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Call this before take() of an expiry. Returns true if its data were renewed in time.
   bool is_renewed(const Edit& expiry, const Author& by, UnixMs now) const;
-  // The value that a key had when it expired at one site. It is kept in case another site has
-  // renewed the key in time, and no site has brought it back so far.
-  struct Dropped {
-    Author by;
-    UnixMs deadline;
-    Bytes value;
-  };
-  // Returns such an expiry of the key or field, if a renewal that is still running has outlived it.
-  std::optional<Dropped> find_outlived(std::optional<Bytes> field, UnixMs now) const;
-  // Applies a revival that is not in the journal, as if the author of the expiry had written it.
-  // All writes must have been shown, and the history is useless afterwards.
-  void recall(const Dropped& expiry, Bytes revival, Block& out);
+  // Returns true if this author has not seen a revival of the key that still stands.
+  bool is_revived_behind(const Author& by) const;
   // Call this before take() of a removal by expiry. If this site must let the rest of the key or
   // field expire after that removal, it returns the deadline.
   std::optional<UnixMs> answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
@@ -126,7 +118,6 @@ class KeyHistory {
     std::vector<Revived> revivals;  // those that no later one had seen
     Renewals renewals;              // only for a field
     Answers answers;
-    std::vector<Dropped> dropped;
     Dot repaired;
     void count(const Changed& change, int times);
     std::size_t count(Change kind) const { return counts[static_cast<std::size_t>(kind)]; }
@@ -158,7 +149,7 @@ class KeyHistory {
 
   // Returns true if one of these beginnings makes a deadline of this author void.
   static bool outlive(const Seen& beginnings, const Author& by, UnixMs deadline);
-  void remove_key(const Edit& edit, const Author& by);
+  void remove_key(const Edit& edit, const Author& by, Findings& found);
   void remove_if(const IsRemoved& is_removed, const Author& by);
   std::vector<Dot> beaten_by(const Edit& edit, const Author& by) const;
   bool take_type(const Edit& edit, const Author& by, Findings& found);
@@ -175,11 +166,13 @@ class KeyHistory {
   // key_revival.cc
   void take_revival(const Write& write, const Edit& edit, const Author& by, bool applies);
   void revive_cells(const Write& write, const Edit& edit, const Author& by);
+  void end_earlier_life(Beginning ended, const Edit& edit, const Author& by, Findings& found);
   void begin_key(const Edit& edit, const Author& by);
   void begin_field(Bytes name, const Author& by);
   const Revived& best_revival(const Cell& cell) const;
-  void end_revivals(const Edit& removal, const Author& by);
-  void end_revivals(Bytes name, const Edit& removal, const Author& by);
+  void end_revivals(const Edit& removal, const Author& by, Findings& found);
+  void end_revivals(const Edit::Cell& given, const Edit& removal, const Author& by,
+                    Findings& found);
 
   void show_cells(Block& out, Findings& found);
   void show_cell(Bytes name, Block& out, Findings& found);
@@ -213,7 +206,6 @@ class KeyHistory {
   std::vector<Whole> wholes_;
   Renewals renewals_;
   Answers answers_;
-  std::vector<Dropped> dropped_;
   // The revivals that no removal has ended, and the cells that may have one.
   struct Standing {
     Dot first, last;  // of its commands

@@ -3,24 +3,23 @@
 
 namespace banyan::active {
 
-namespace {
-
-// The earliest expiries have the data that other sites have had.
-void note_expiry(const Edit& removal, const Author& by, std::vector<KeyHistory::Dropped>& dropped) {
-  constexpr std::size_t kDroppedMax = 16;
-  if (removal.is_by_client()) dropped.clear();
-  if (removal.expired_at && !removal.expired_value.empty() && dropped.size() < kDroppedMax)
-    dropped.push_back({by, *removal.expired_at, removal.expired_value});
-}
-
-}  // namespace
-
 // ---- Beginnings.
 
 bool KeyHistory::outlive(const Seen& beginnings, const Author& by, UnixMs deadline) {
   return std::ranges::any_of(beginnings.dots(), [&](const Dot& each) {
     return !by.has_seen(each) && has_passed(deadline, each);
   });
+}
+
+void KeyHistory::end_earlier_life(Beginning ended, const Edit& edit, const Author& by,
+                                  Findings& found) {
+  is_by_client_ = false;
+  Edit expiry{.action = Edit::Action::remove_key, .type = Type::hash, .is_expiry = true};
+  if (ended == Beginning::key) return remove_key(expiry, by, found);
+  if (type_.value_or(Type::hash) != Type::hash) return;
+  type_ = Type::hash;
+  expiry.action = Edit::Action::remove;
+  take_cell({}, expiry, edit.cells[0], by, found);
 }
 
 // A value that replaces the key has a deadline of its own, which competes with the others.
@@ -57,45 +56,22 @@ void KeyHistory::begin_field(Bytes name, const Author& by) {
 
 // ---- Revivals.
 
+// A hash may have expired field by field.
 bool KeyHistory::is_renewed(const Edit& expiry, const Author& by, UnixMs now) const {
   const UnixMs deadline = expiry.expired_at.value_or(kNoExpiry);
-  if (expiry.action == Edit::Action::remove_key) return renewals_.outlive(by, deadline, now);
+  const auto outlives = [&](const auto& cell) {
+    return cell.second.renewals.outlive(by, deadline, now);
+  };
+  if (expiry.removes_key())
+    return renewals_.outlive(by, deadline, now) ||
+           (type_ == Type::hash && !is_revived_behind(by) && std::ranges::any_of(cells_, outlives));
   const auto cell = cells_.find(expiry.cells[0].name);
-  return cell != cells_.end() && cell->second.renewals.outlive(by, deadline, now);
+  return cell != cells_.end() && outlives(*cell);
 }
 
-std::optional<KeyHistory::Dropped> KeyHistory::find_outlived(std::optional<Bytes> field,
-                                                             UnixMs now) const {
-  const auto cell = field ? cells_.find(*field) : cells_.end();
-  if (field && cell == cells_.end()) return std::nullopt;
-  const Renewals& renewals = field ? cell->second.renewals : renewals_;
-  for (const Dropped& each : field ? cell->second.dropped : dropped_)
-    if (renewals.outlive(each.by, each.deadline, now, each.by.site == site_)) return each;
-  return std::nullopt;
-}
-
-// The history of a list outlasts this one, and replicas have it too, so a copy of it is changed.
-void KeyHistory::recall(const Dropped& expiry, Bytes revival, Block& out) {
-  ListHistory copy;
-  if (list_ != nullptr) {
-    Packer packed;
-    list_->pack(packed);
-    Unpacker in(packed.bytes);
-    copy.unpack(in);
-  }
-  ListHistory* const list = std::exchange(list_, list_ != nullptr ? &copy : nullptr);
-  Seen seen = *expiry.by.had;
-  seen.add(expiry.by.dot);
-  // No writer has the number 0, so this author has seen none of the writes after the expiry.
-  const Author by{expiry.by.site,
-                  std::make_shared<const Seen>(std::move(seen)),
-                  {expiry.by.dot.time, 0, revival.size()}};
-  Writes writes(revival, database_, 0);
-  const Write& write = *writes.next();
-  Findings unused;
-  if (const Edit edit = read_edit(write, 1); edit.is_revival) take(write, edit, by, false, unused);
-  show(out, unused);
-  list_ = list;
+bool KeyHistory::is_revived_behind(const Author& by) const {
+  return std::ranges::any_of(
+      revivals_, [&](const Standing& each) { return each.is_of_key && !by.has_seen(each.last); });
 }
 
 // A site that has applied an expiry, and has not got the data back yet, may hold only what was
@@ -131,8 +107,6 @@ void KeyHistory::take_revival(const Write& write, const Edit& edit, const Author
   }
   const bool is_of_key = edit.action == Edit::Action::deadline;
   (is_of_key ? answers_ : cells_[edit.cells[0].name].answers)[revival.expiry].add(by.dot);
-  std::erase_if(is_of_key ? dropped_ : cells_[edit.cells[0].name].dropped,
-                [&](const Dropped& each) { return each.by.dot == revival.expiry; });
   ++lapses_;
   if (is_of_key)
     for (const Bytes name : revived_)
@@ -177,9 +151,16 @@ void KeyHistory::revive_cells(const Write& write, const Edit& edit, const Author
   }
 }
 
-void KeyHistory::end_revivals(const Edit& removal, const Author& by) {
+// A client that replaces revived data had taken them for missing, so that is a conflict.
+void KeyHistory::end_revivals(const Edit& removal, const Author& by, Findings& found) {
   if (removal.is_by_client()) client_removals_.add(by.dot);
-  note_expiry(removal, by, dropped_);
+  if (removal.begins_key && is_revived_behind(by)) {
+    const auto cell = cells_.find({});
+    const bool is_string = type_ == Type::string && cell != cells_.end();
+    const Revived lost = is_string && !cell->second.revivals.empty() ? best_revival(cell->second)
+                                                                     : Revived{{type_site_, {}, {}}, {}};
+    report_conflict(Conflict::Kind::value, {{}, lost.text}, lost.by.site, found);
+  }
   const auto is_ended = [&](const Standing& each) {
     return removal.is_by_client() || by.has_seen(each.last);
   };
@@ -203,13 +184,17 @@ void KeyHistory::end_revivals(const Edit& removal, const Author& by) {
   if (stream_ != nullptr) stream_->remove_if(is_part, is_shown_);
 }
 
-void KeyHistory::end_revivals(Bytes name, const Edit& removal, const Author& by) {
-  Cell& cell = cells_[name];
-  auto& client_writes = removal.action == Edit::Action::put ? client_puts_ : client_removes_;
-  if (removal.is_by_client()) client_writes[{removal.type, name}].add(by.dot);
-  note_expiry(removal, by, cell.dropped);
-  std::erase_if(cell.revivals, [&](const Revived& each) {
-    return removal.is_by_client() || by.has_seen(each.by.dot);
+void KeyHistory::end_revivals(const Edit::Cell& given, const Edit& removal, const Author& by,
+                              Findings& found) {
+  const bool is_put = removal.action == Edit::Action::put;
+  if (removal.is_by_client())
+    (is_put ? client_puts_ : client_removes_)[{removal.type, given.name}].add(by.dot);
+  std::erase_if(cells_[given.name].revivals, [&](const Revived& each) {
+    if (by.has_seen(each.by.dot)) return true;
+    if (is_put && each.text != given.value)
+      report_conflict(Conflict::Kind::value, {given.name, type_ == Type::document ? "" : each.text},
+                      each.by.site, found);
+    return removal.is_by_client();
   });
 }
 

@@ -15,6 +15,10 @@ namespace banyan::active {
 enum class Beginning : std::uint8_t { none, key, field };
 std::string marked_name(Bytes name, Beginning beginning);
 Beginning beginning_in(Bytes name);
+// A marked write ends whatever else had that name. In a replay, the mark is that of another time.
+inline Beginning ended_by(const Write& write) {
+  return write.origin.time == 0 ? beginning_in(write.words[0]) : Beginning::none;
+}
 
 struct Revival {
   Dot expiry;      // the expiry that it answers

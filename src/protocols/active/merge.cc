@@ -101,14 +101,15 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   if (out != nullptr) run.cover = section.cover();
   run.answers_expiries = answers_expiries && out != nullptr && !run.cover;
   const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
-                          !section.had->is_one_span_of_all() || Revival::may_be_in(section);
+                          !journal_.parkings().empty() || !section.had->is_one_span_of_all() ||
+                          Revival::may_be_in(section);
   if (!is_indexed && out == nullptr) return run.taken;
-  if (expire_first(run)) return run.taken;
   find_some_keys(section, some_keys_);
   if (is_indexed) {
     constexpr std::size_t kIndexedAtOnce = 64 * 1024;
     if (!journal_.index(journal_.end() - 1, may_be_busy ? kIndexedAtOnce : SIZE_MAX))
       return {.is_busy = true};
+    if (expire_first(run)) return run.taken;
     if (journal_.prefetch(some_keys_, window.context) && may_be_busy && read_ahead(run))
       return {.is_busy = true};
     journal_.take_over_last(window.unseen);
@@ -135,8 +136,10 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
       take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
     else if (write->is_function() && out != nullptr && run.lacks)
       take_function(*write, run);
+    else if (write->is_local())
+      handling = take_local(*write, run, is_indexed);
     else
-      handling = is_indexed ? take(*write, run) : Handling::as_it_is;
+      handling = is_indexed ? take(*write, run) : begin_anew(*write, run, Handling::as_it_is);
     if (out == nullptr) continue;
     if (handling != Handling::done && revive(*write, nullptr, run)) handling = Handling::done;
     const bool has_run =
@@ -152,12 +155,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     journal_.cut_last(*write);
     break;
   }
-  if (!run.cover && run.outlived.empty()) return run.taken;
-  run.out = out;
+  if (!run.cover) return run.taken;
   finish(*out, run.taken.answers);
-  Answers revivals = recall(run);
-  if (run.cover) defuse(run.taken.answers, out->data());
-  std::ranges::move(revivals, std::back_inserter(run.taken.answers));
+  defuse(run.taken.answers, out->data());
   return run.taken;
 }
 
@@ -175,7 +175,7 @@ bool Merge::read_ahead(const Run& run) {
   if (!may_read_ahead_) return false;
   Writes writes(run.section);
   while (const Write* const write = writes.next()) {
-    const std::size_t word = write->is_message() ? 0 : write->keys().first;
+    const std::size_t word = write->is_message() || write->is_local() ? 0 : write->keys().first;
     if (word == 0) continue;
     const KeyName name{write->database, write->words[word]};
     if (waiting_.contains(name)) continue;
@@ -218,7 +218,8 @@ Merge::Handling Merge::take(const Write& write, Run& run) {
     if (unseen == Unseen::none) journal_.mark_has_seen_all();
   }
   // A replay may add an entry before the end of a stream.
-  if (unseen == Unseen::none) return run.cover ? Handling::as_it_is_or_merged : Handling::as_it_is;
+  if (unseen == Unseen::none)
+    return begin_anew(write, run, run.cover ? Handling::as_it_is_or_merged : Handling::as_it_is);
   // A value that the last resort has chosen can undo the writes that were made here meanwhile.
   if (run.cover && run.cover->has_whole_keys && read_edit(write, keys.first).removes_key()) {
     finish(*run.out, run.taken.answers);
@@ -301,15 +302,13 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
-  note_outlived(name, edit, run);
   if (const store::Entry* const entry = run.out->data().find(name.first, name.second);
       answer.empty() && history.may_wait(edit, entry))
     return wait(name, entry);
   show(name, *run.out, run.taken.answers);
   const store::Entry* const rest = run.out->data().find(name.first, name.second);
-  // An expiry holds exactly what it removes, because a recall counts the elements of a list.
   if (ended && Lifetime::of(edit).deadline_in(rest))
-    answer = Lifetime::of(edit).expiry_command(*rest, *ended);
+    answer = Lifetime::of(edit).expiry_command(*ended);
   if (!answer.empty() && rest != nullptr)
     run.taken.answers.emplace_back(name.first, std::move(answer));
 }
@@ -381,6 +380,7 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
   for (std::size_t written = 0; !repairs_.empty() && written < bytes;) {
     const auto [name, cell] = std::move(repairs_.extract(repairs_.begin()).value());
     const auto& [database, key] = name;
+    parked_.restore_apart(name, data);
     const store::Entry* const entry = data.find(database, key);
     if (entry == nullptr && cell) continue;
     const std::string command = cell ? repair_command(*entry, *cell) : deadline_command(key, entry);
@@ -393,6 +393,7 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
 
 void Merge::after_trim(const Progress& trimmed) {
   repairs_.clear();  // the primary wrote them before it trimmed
+  parked_.after_trim();
   may_read_ahead_ = histories_.after_trim(trimmed) && may_read_ahead_;
 }
 

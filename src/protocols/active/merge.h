@@ -6,6 +6,7 @@
 #pragma once
 
 #include "protocols/active/histories.h"
+#include "protocols/active/parked_data.h"
 
 namespace banyan::active {
 
@@ -27,7 +28,7 @@ struct MergeState {
 class Merge {
  public:
   Merge(std::string site, Journal& journal)
-      : journal_(journal), histories_(std::move(site), journal) {}
+      : journal_(journal), histories_(std::move(site), journal), parked_(journal) {}
 
   // Commands that this site must log as its own writes before it merges any more.
   using Answers = std::vector<std::pair<unsigned, std::string>>;
@@ -46,6 +47,7 @@ class Merge {
   // Merges the last section of the journal. `had` is what this site had before that section, in all
   // its slots. If `out` is null, as on a replica, no commands are run.
   Taken take_last(const Progress& had, Block* out, bool may_be_busy);
+  ParkedData& parked() { return parked_; }
   // Applies to the keyspace the outcomes that were postponed until more writes had arrived.
   void finish(Block& out, Answers& answers);
   // Call this for answers that run only after further writes, whose data they must not remove.
@@ -72,8 +74,6 @@ class Merge {
     bool lacks;  // the section's author had not seen all of the journal
     std::optional<Cover> cover{};
     bool answers_expiries = false;
-    // The keys and fields that may have to be recalled at the end of the section.
-    std::set<std::pair<KeyName, std::optional<Bytes>>> outlived{};
     Taken taken{};
   };
   enum class Handling : std::uint8_t { done, as_it_is, as_it_is_or_merged };
@@ -96,8 +96,9 @@ class Merge {
   bool expire_first(Run& run) const;
   static bool is_early(const Write& write, const Edit& expiry, const Run& run);
   static bool revive(const Write& write, const KeyHistory* history, Run& run);
-  void note_outlived(const KeyName& name, const Edit& edit, Run& run);
-  Answers recall(Run& run);
+  Handling take_local(const Write& write, const Run& run, bool is_indexed);
+  static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
+  bool has_seen_all(const Write& write, Bytes key, const Run& run) const;
 
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
@@ -110,6 +111,7 @@ class Merge {
 
   Journal& journal_;
   Histories histories_;
+  ParkedData parked_;
   std::set<MergeState::Repair> repairs_;
   // The keys whose outcome is postponed, each with its share of waiting_bytes_.
   std::map<KeyName, std::size_t> waiting_;

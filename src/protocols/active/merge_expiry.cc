@@ -1,8 +1,54 @@
 // How a Merge answers expiries, and keeps expired data from returning (expiry.h).
 #include "data/values/hash_value.h"
 #include "protocols/active/merge.h"
+#include "resp/by_server.h"
 
 namespace banyan::active {
+
+// Call this before the write is added to the index.
+bool Merge::has_seen_all(const Write& write, Bytes key, const Run& run) const {
+  const Author by = author_of(run.section, write, key);
+  return by.had != nullptr && !waiting_.contains({write.database, std::string(key)}) &&
+         journal_.unseen_by(write, by, journal_.last_of(write.database, key), run.window.unseen) ==
+             Journal::Unseen::none;
+}
+
+// A final expiry only saves this site the same work. The deletion of an emptied hash is skipped,
+// because fields that its author has parked may be alive here.
+Merge::Handling Merge::take_local(const Write& write, const Run& run, bool is_indexed) {
+  if (write.keys().first == 0) return Handling::done;
+  if (write.is_parking()) (void)journal_.add(write, write.words[1]);
+  return write.is_final() && write.words[0] != resp::kDeletionOfEmptied &&
+                 (!is_indexed || has_seen_all(write, write.words[1], run))
+             ? Handling::as_it_is
+             : Handling::done;
+}
+
+// The author of this write has seen all others. If it has found its key or field missing, then what
+// this site still has under that name has expired.
+Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling otherwise) {
+  const Beginning marked = ended_by(write);
+  const bool is_nx = write.name == short_name("setnx") || write.name == short_name("msetnx");
+  if (run.out == nullptr || (marked == Beginning::none && !is_nx)) return otherwise;
+  Block& out = *run.out;
+  const Write::Keys keys = write.keys();
+  bool has_removed = false;
+  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step) {
+    Lifetime ended{write.words[i]};
+    if (marked == Beginning::field && write.words.size() > 2) ended.field = write.words[2];
+    const store::Entry* const entry = out.data().find(write.database, ended.key);
+    if (!ended.deadline_in(entry)) continue;
+    const UnixMs deadline = ended.field ? entry->expiry() : kNoExpiry;
+    out.run(write.database, ended.field ? Command{"hDEL", ended.key, *ended.field}
+                                        : Command{"dEL", ended.key});
+    if (ended.field) {
+      out.run_all(write.database, write.raw);
+      return out.set_deadline(write.database, ended.key, deadline), Handling::done;
+    }
+    has_removed = true;
+  }
+  return has_removed ? (out.run_all(write.database, write.raw), Handling::done) : otherwise;
+}
 
 // A write that begins a key or field anew must not give its lifetime to data that have expired here
 // and that its author never had. Returns those data, which must be removed first.
@@ -29,7 +75,8 @@ std::optional<Lifetime> Merge::expired_before(const Write& write, const Run& run
           edit.type == Type::hash && has_passed(field.deadline_in(entry).value_or(kNoExpiry), now))
         expired = field;
   }
-  return expired && !waiting_.contains({write.database, std::string(key)}) ? expired : std::nullopt;
+  if (!expired || waiting_.contains({write.database, std::string(key)})) return std::nullopt;
+  return has_seen_all(write, key, run) ? std::nullopt : expired;
 }
 
 // Returns true if the section must wait for an expiry, which is then the answer.
@@ -40,13 +87,13 @@ bool Merge::expire_first(Run& run) const {
   const auto expired = first != nullptr ? expired_before(*first, run) : std::nullopt;
   if (!expired) return false;
   const store::Entry* const entry = run.out->data().find(first->database, expired->key);
-  run.taken.answers.emplace_back(first->database, expired->expiry_command(*entry));
+  run.taken.answers.emplace_back(first->database, expired->expiry_command(*expired->deadline_in(entry)));
   return run.taken.is_busy = true;
 }
 
-// A site whose clock is ahead must not end a lifetime for the others merely to free its memory. If
-// a client has written the key there, the expiry stands, or a difference of a millisecond could
-// carry the count of a rate limiter from each period into the next.
+// A site whose clock is ahead must not end a lifetime for the others merely to free its memory, as
+// one of version 0.4.0 would. If a client has written the key there, the expiry stands, or a
+// difference of a millisecond could carry the count of a rate limiter into the next period.
 bool Merge::is_early(const Write& write, const Edit& expiry, const Run& run) {
   const Bytes rest(write.raw.end(), run.section.bytes.end());
   Writes writes(rest, write.database, 0);
@@ -60,71 +107,32 @@ bool Merge::is_early(const Write& write, const Edit& expiry, const Run& run) {
 // If the write is an expiry that must not take effect, this adds a revival to the answers, and
 // returns true. `history` is null if the key has no writes that the author had not seen.
 bool Merge::revive(const Write& write, const KeyHistory* history, Run& run) {
-  if (!run.answers_expiries || !write.note || write.note->kind != Note::below ||
-      write.words.size() < 2)
+  // Each revival repeats the whole value, so only a small one is revived again and again.
+  constexpr std::size_t kRepeatedBytesMax = 4096, kSamples = 5;
+  if (run.out == nullptr || !write.note || write.note->kind != Note::below ||
+      write.words.size() < 2 || write.is_local())
     return false;
   Data& data = run.out->data();
-  const store::Entry* const entry = data.find(write.database, write.words[1]);
-  if (entry == nullptr || entry->is_expired(data.now())) return false;
   const Edit edit = read_edit(write, 1);
   if (!edit.expired_at || write.words.size() != (edit.removes_key() ? 2 : 3)) return false;
+  const store::Entry* const entry = data.find(write.database, edit.key);
   const Lifetime lifetime = Lifetime::of(edit);
   const std::optional<UnixMs> deadline = lifetime.deadline_in(entry);
-  if (!deadline || has_passed(*deadline, data.now())) return false;
+  if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now())) return false;
   const Author by = author_of(run.section, write, edit.key);
   if (!(history != nullptr && history->is_renewed(edit, by, data.now())) &&
       !(deadline == edit.expired_at && is_early(write, edit, run)))
     return false;
+  const bool is_repeated = history != nullptr && !lifetime.field && history->is_revived_behind(by);
+  if (is_repeated ? entry->memory_bytes(kSamples) > kRepeatedBytesMax : !run.answers_expiries) {
+    if (!is_repeated) data.set_aside(write.database, lifetime.value_in(*entry));
+    data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain,
+                      write.database, std::string(edit.key), std::string(lifetime.field.value_or(""))});
+    return false;
+  }
+  if (!run.answers_expiries) return false;
   run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
   return true;
-}
-
-// ---- Recalling data.
-
-// In a replay, an expiry cannot be answered at once, so it too can be outlived when it is taken.
-void Merge::note_outlived(const KeyName& name, const Edit& edit, Run& run) {
-  const bool is_of_fields =
-      edit.change == Change::field_deadline || edit.action == Edit::Action::remove;
-  if (!answers_expiries ||
-      !(edit.deadline || edit.expired_at || edit.change == Change::field_deadline))
-    return;
-  for (const Edit::Cell& cell : edit.cells)
-    if (const auto field = is_of_fields ? std::optional(cell.name) : std::nullopt;
-        histories_.at(name).find_outlived(field, run.out->data().now()))
-      run.outlived.emplace(name, field);
-}
-
-// Returns the revivals. Each has the value as it is after all recalls, because its author has seen
-// the earlier ones.
-Merge::Answers Merge::recall(Run& run) {
-  Data& data = run.out->data();
-  std::set<KeyName> answered;
-  for (const auto& [database, commands] : run.cover ? Answers() : run.taken.answers)
-    answered.emplace(database, Writes(commands, 0, 0).next()->words[1]);
-  std::vector<std::tuple<unsigned, Lifetime, Dot>> recalled;
-  for (const auto& [name, field] : run.outlived) {
-    if (answered.contains(name)) continue;
-    Histories::Need need{.from = run.window.context, .data = &data};
-    (void)histories_.read(name, need);
-    const std::optional<KeyHistory::Dropped> expiry =
-        histories_.at(name).find_outlived(field, data.now());
-    if (!expiry) continue;
-    const Lifetime lifetime{name.second, field};
-    const std::string revival =
-        lifetime.revival_command(expiry->value, expiry->deadline, expiry->by.dot);
-    need.list = is_list_write(*Writes(revival, 0, 0).next());
-    (void)histories_.read(name, need);
-    histories_.at(name).recall(*expiry, revival, *run.out);
-    histories_.drop(name);
-    recalled.emplace_back(name.first, lifetime, expiry->by.dot);
-    if (!field) answered.insert(name);
-  }
-  Answers revivals;
-  for (const auto& [database, lifetime, expiry] : recalled)
-    if (const store::Entry* const entry = data.find(database, lifetime.key);
-        lifetime.deadline_in(entry))
-      revivals.emplace_back(database, lifetime.revival_command(*entry, expiry));
-  return revivals;
 }
 
 }  // namespace banyan::active

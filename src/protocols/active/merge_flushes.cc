@@ -35,7 +35,8 @@ void add_flushed_keys(const Section& section, const Write& flush, const Slots& s
   Writes writes(section);
   while (const Write* const write = writes.next()) {
     if (flush.name == short_name("flushdb") && write->database != flush.database) continue;
-    const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
+    if (write->is_message() || write->is_local()) continue;
+    const Write::Keys keys = write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
       if (slots.at(store::slot_of(write->words[i])) != nullptr)
         names.emplace(write->database, write->words[i]);
@@ -59,6 +60,7 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
 // The merge of a removal deletes the key and writes the surviving part again. If the key then holds
 // what it held before, those commands are left out of the log.
 void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
+  if (run.out != nullptr) parked_.restore({flush.database, std::string(key)}, *run.out, ref);
   // A key that has only SETs keeps its value if the author of the flush had not seen the latest.
   const Author by = author_of(run.section, flush, key);
   const std::optional<LatestSet> latest =

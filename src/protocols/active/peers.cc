@@ -201,6 +201,12 @@ Progress Peers::kept_by_all(const std::set<std::string>& but) const {
   return all;
 }
 
+Progress Peers::stable() const {
+  Progress all = kept_by_all(site_.given_up());
+  all.add(site_.rested());
+  return all;
+}
+
 // Returns the writes that each site either keeps, or can get only by a copy.
 Progress Peers::unneeded() const {
   Progress all = site_.has();
@@ -217,8 +223,7 @@ Progress Peers::unneeded() const {
 bool Peers::trim(const Limit& limit, Data& data) {
   constexpr std::size_t kSectionsAtOnce = 256, kTracedBytesAtOnce = 64 * 1024;
   const Journal& journal = site_.journal();
-  Progress stable = kept_by_all(site_.given_up());
-  stable.add(site_.rested());
+  const Progress stable = this->stable();
   stable_end_ = std::max(stable_end_, journal.first());
   const Journal::Number look_end = std::min(journal.end(), stable_end_ + kSectionsAtOnce);
   while (stable_end_ < look_end && journal.at(stable_end_).is_in(stable))

@@ -18,8 +18,8 @@ namespace banyan::active {
 // The versions of the protocol between sites that this program supports. Two sites use the newest
 // one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
 // adds covers and clocks. Version 4 adds revivals, and links sites that each have data at rest that
-// the other lacks. Version 5 adds documents.
-inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 5;
+// the other lacks. Version 5 adds documents, and version 6 local expiries.
+inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 6;
 inline constexpr unsigned kProtocolOfDocuments = 5;
 
 using BySite = std::map<std::string, Progress>;
@@ -110,6 +110,7 @@ class Peers {
   Progress kept_by_all(const std::set<std::string>& but = {}) const;
   // The same including forgotten sites, but nothing if there is no other site.
   Progress confirmed() const { return names_.empty() ? Progress() : kept_by_all(); }
+  Progress stable() const;
   // Returns true if trim() has a confirmation to record, which can happen with an empty journal.
   bool has_new_confirmation() const {
     return !site_.confirmed().has(site_.rested().common(confirmed()));

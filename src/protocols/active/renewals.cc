@@ -39,7 +39,7 @@ void Renewals::set_deadline(const Author& by, UnixMs deadline) {
 
 // If the data have several origins, those that the expiry removes may have arrived only after their
 // deadline, and have been renewed by accident with the others. Only then do the clocks decide.
-bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now, bool has_seen_older) const {
+bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now) const {
   const auto is_seen = [&](const Origin& origin) { return had_seen(by, origin.beginning); };
   const auto is_in_time = [&](const Origin& origin) {
     return is_seen(origin) && !has_passed(deadline, origin.renewed);
@@ -48,7 +48,7 @@ bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now, bool has_s
     return !had_seen(by, each.by.dot) && !had_seen(each.by, by.dot) &&
            !has_passed(each.deadline, now) &&
            (each.deadline == kNoExpiry || each.deadline > deadline) &&
-           ((has_seen_older && std::ranges::all_of(each.origins, is_seen)) ||
+           (std::ranges::all_of(each.origins, is_seen) ||
             std::ranges::any_of(each.origins, is_in_time));
   });
 }

@@ -29,9 +29,8 @@ class Renewals {
   void remove_if(const std::function<bool(const Dot&)>& is_removed);
 
   // Returns true if the data outlive an expiry of this author, which names this deadline, and
-  // are still alive at `now`. `has_seen_older` says whether the author is known to have seen the
-  // writes before the history.
-  bool outlive(const Author& by, UnixMs deadline, UnixMs now, bool has_seen_older = true) const;
+  // are still alive at `now`.
+  bool outlive(const Author& by, UnixMs deadline, UnixMs now) const;
 
  private:
   struct Origin {

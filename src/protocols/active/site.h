@@ -22,8 +22,8 @@
 
 namespace banyan::active {
 
-// The first version of the protocol between sites (peers.h) that has revivals (expiry.h).
-inline constexpr unsigned kProtocolOfRevivals = 4;
+// The first versions of the protocol between sites (peers.h) with these parts of expiry.h.
+inline constexpr unsigned kProtocolOfRevivals = 4, kProtocolOfLocalExpiries = 6;
 using Protocols = std::map<std::string, unsigned>;  // by site
 void pack(const Protocols& protocols, Packer& out);
 Protocols unpack_protocols(Unpacker& in);
@@ -117,6 +117,10 @@ class Site {
   // Raises the floor if that allows the site to forget a writer. `kept` is what all sites keep,
   // including those that were forgotten.
   void write_floor(const Progress& kept, Data& data) const;
+  // Call this before a trim (ParkedData::restore_early()). Returns true if there is more to do.
+  bool restore_early(const Progress& stable, UnixMs final_before, Data& data) {
+    return merge_.parked().restore_early(stable, final_before, data);
+  }
   // Returns true if some repairs are left.
   bool write_repairs(Data& data, std::size_t bytes);
 
@@ -132,6 +136,9 @@ class Site {
   // anything else is written.
   TakeResult take(const Section& section, const Slots& slots, Block& out);
   void finish(Block& out);
+  // Set this only if all sites are known to understand revivals. One that ignored them would come
+  // to differ from the others.
+  bool may_revive = false;
   // If this is set, finish() neither runs the answers of a merge nor commits, but adds them here.
   Merge::Answers* postponed = nullptr;
   std::size_t waiting_bytes() const { return merge_.waiting_bytes(); }

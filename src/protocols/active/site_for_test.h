@@ -31,6 +31,10 @@ class TestSite final : public Data {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
+    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key, bool is_field) {
+      (void)site_->index_some(SIZE_MAX);
+      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key, is_field);
+    };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {
       shelf_->use_pages(make_test_pages);
@@ -43,6 +47,10 @@ class TestSite final : public Data {
     for (unsigned database = 0; database < 2; ++database) (void)keyspace_.detach(database);
     set_site(std::make_unique<Site>(names_[number_], keyspace_.secret(), shelf_));
     replica_ = std::make_unique<Site>(names_[number_], keyspace_.secret());
+    certain_.assign(names_.size(), 0);
+    certain_[number_] = store::kNever;
+    rules_.lifetimes().horizon.final_before = 0;
+    heard_at_ = 0;
     conflicts.clear();
     dropped.clear();
     Site::write_own_slots(Slots::all(), false, *this);
@@ -51,6 +59,7 @@ class TestSite final : public Data {
   void fail_over() { load(replica_->save()); }
 
   Site& site() { return *site_; }
+  LifetimeLog& lifetimes() { return rules_.lifetimes(); }
   Peers& peers() { return *peers_; }
   std::vector<Section> sections() const {
     std::vector<Section> all;
@@ -63,6 +72,7 @@ class TestSite final : public Data {
   // As a client. The reply as RESP.
   std::string call(const std::vector<std::string>& given) {
     const Command words(given.begin(), given.end());
+    rules_.lifetimes().has_parked = !site_->journal().parkings().empty();
     std::string reply = invoke(client_, words).second;
     const commands::Effects& effects = context_.effects;
     std::string logged(effects.encoded());
@@ -101,12 +111,15 @@ class TestSite final : public Data {
       if (verdict != Site::TakeResult::taken) break;
     }
     site_->finish(out);
+    if (site_->has().has(other.site().has())) hear(other);
     (void)peers_->on_report(other.site().name(),
                             other.peers().report(Slots::all(), other.site().has()));
     return site_->has() != before;
   }
   void maintain(std::size_t journal_bytes = SIZE_MAX) {
-    while (site_->write_repairs(*this, SIZE_MAX) || peers_->trim({journal_bytes}, *this)) {
+    while (site_->write_repairs(*this, SIZE_MAX) ||
+           site_->restore_early(peers_->stable(), std::ranges::min(certain_), *this) ||
+           peers_->trim({journal_bytes}, *this)) {
     }
     site_->write_floor(peers_->confirmed(), *this);
     (void)site_->take_garbage();
@@ -209,11 +222,25 @@ class TestSite final : public Data {
   }
   void set_site(std::unique_ptr<Site> site) {
     site_ = std::move(site);
+    site_->may_revive = true;
     peers_.emplace(*site_);
+    peers_->set_names(names_except_own());
+    ++writer_;
+  }
+  std::vector<std::string> names_except_own() const {
     std::vector<std::string> others = names_;
     std::erase(others, names_[number_]);
-    peers_->set_names(others);
-    ++writer_;
+    return others;
+  }
+  // This site has all that the other has. See ExpiryHorizon.
+  void hear(TestSite& other) {
+    UnixMs certain = other.site().has().has(site_->trimmed()) ? other.clock() : 0;
+    for (const Section& section : sections())
+      if (!section.is_in(other.site().has()))
+        certain = std::min(certain, static_cast<UnixMs>(section.time / kTimePerMs));
+    certain_[other.number_] = certain;
+    rules_.lifetimes().horizon.final_before = std::ranges::min(certain_);
+    heard_at_ = site_->time_at(now());
   }
 
   static void describe(const Write& write, std::vector<std::string>& parts) {
@@ -266,6 +293,8 @@ class TestSite final : public Data {
 
   const std::vector<std::string> names_;
   const unsigned number_;
+  std::vector<UnixMs> certain_;  // by site
+  Time heard_at_ = 0;
   Writer writer_ = (number_ + 1) * Writer{1'000'000'000};
   store::Keyspace keyspace_;
   commands::Context context_{.keyspace = keyspace_, .rng = Rng(1), .now = 1'700'000'000'000};

@@ -6,7 +6,6 @@
 #include "commands/streams/stream_handlers.h"
 #include "data/values/opaque_body.h"
 #include "data/values/set.h"
-#include "protocols/active/beginnings.h"
 #include "protocols/active/data.h"
 #include "protocols/active/logged_forms.h"
 #include "protocols/active/vector_elements.h"
@@ -292,18 +291,10 @@ Result<> Rules::set(Call& call, const Rules& rules) {
   return {};
 }
 
-Result<> Rules::remove_keys(Call& call, const Rules& rules) {
-  TRY(const bool has_changed, changes(call));
-  const bool has_met_expired = call.effects().count() > 0;
-  if (!has_changed && (has_met_expired || rules.expiries_.may_lack_keys))
-    call.effects().instead(call.words);
-  return {};
-}
-
 std::optional<Rules::Form> Rules::form_of(Bytes command) {
   const std::pair<Form, Bytes> forms[] = {
       {set, " set "},
-      {remove_keys, " del unlink "},
+      {nullptr, " del unlink "},
       {add_members, " sadd setbit zadd "},
       {add_items, " bf.madd "},
       {add_real, " incrbyfloat hincrbyfloat "},
@@ -362,7 +353,7 @@ Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_l
     const commands::CommandSpec& spec = registry.by_id(id);
     forms_.push_back(form_of(spec.name).value_or(
         has(spec.flags, commands::Flag::write) ? write_whole : nullptr));
-    may_create_.push_back(forms_.back() != write_whole && may_create(spec));
+    traits_.push_back(LifetimeLog::Traits::of(spec, forms_.back() == write_whole));
   }
 }
 
@@ -370,20 +361,16 @@ Result<> Rules::run(Call& call, std::size_t id) const {
   const Form form = forms_[id];
   if (&call.session == unlogged_) return run_unlogged(call, form);
   if (!call.effects().wanted() || call.session.imports_slots) return call.spec.run(call);
-  const Beginning beginning = may_create_[id] ? beginning_of(call) : Beginning::none;
+  if (!traits_[id].writes) return form == nullptr ? call.spec.run(call) : form(call, *this);
+  LifetimeLog::Scope command(lifetimes_, call, traits_[id]);
   TRY_DO(form == nullptr ? call.spec.run(call) : form(call, *this));
-  if (beginning != Beginning::none) mark_beginning(call, beginning);
+  command.end();
   return {};
 }
 
 void Rules::before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
                           std::optional<Bytes> field) const {
-  const Lifetime lifetime{entry.key(), field};
-  const UnixMs deadline = lifetime.deadline_in(&entry).value_or(kNoExpiry);
-  if (deadline < expiries_.final_before || !context.effects.wanted()) return;
-  const bool is_unshared =
-      expiries_.is_unshared && expiries_.is_unshared(context, database, entry.key(), deadline);
-  context.effects.before({"PING", lifetime.expiry_note(entry, deadline, !is_unshared)});
+  lifetimes_.before_expiry(context, database, entry, field);
 }
 
 Result<> Rules::run_unlogged(Call& call, Form form) const {

@@ -13,6 +13,7 @@
 
 #include "commands/call.h"
 #include "commands/registry.h"
+#include "protocols/active/lifetime_log.h"
 
 namespace banyan::active {
 
@@ -30,17 +31,7 @@ class Rules final : public commands::SiteRules {
   // Call this if another site may have the same number. Until the number is set again, the sequence
   // numbers of new entries are large, and also depend on the name of this site.
   void add_name_to_ids(Bytes name);
-  struct Expiries {
-    // Data with an earlier deadline cannot be renewed any more, so their deletion is final.
-    UnixMs final_before = 0;
-    // This site may have deleted keys that another site has renewed. A DEL is then logged even if
-    // it finds nothing, so that such a key does not return.
-    bool may_lack_keys = false;
-    // Returns true if no site that may still renew the key has received it. Any worker calls it.
-    std::function<bool(const commands::Context&, unsigned database, Bytes key, UnixMs deadline)>
-        is_unshared{};
-  };
-  Expiries& expiries() { return expiries_; }
+  LifetimeLog& lifetimes() { return lifetimes_; }
   // Commands of this session run unchanged, and are not logged.
   void set_unlogged(const commands::Session& session) { unlogged_ = &session; }
   // While this is not null, what those commands would log is appended to it.
@@ -55,13 +46,12 @@ class Rules final : public commands::SiteRules {
   static std::optional<Form> form_of(Bytes command);
   static Result<> set(commands::Call& call, const Rules& rules);
   static Result<> add_entry(commands::Call& call, const Rules& rules);
-  static Result<> remove_keys(commands::Call& call, const Rules& rules);
   Result<> run_unlogged(commands::Call& call, Form form) const;
 
   std::vector<Form> forms_;  // by command id; null if it is logged as on any primary
   std::function<void(Bytes)> on_lock_;
-  std::vector<bool> may_create_;  // by command id; false for those that replace their key
-  Expiries expiries_;
+  std::vector<LifetimeLog::Traits> traits_;  // by command id
+  LifetimeLog lifetimes_;
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
   std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;
   const commands::Session* unlogged_ = nullptr;

@@ -131,13 +131,10 @@ Site::TakeResult Site::take(const Section& section, const Slots& slots, Block& o
 
 // Returns the position up to which the part was merged, or nullopt if the merge is busy.
 std::optional<Position> Site::take_part(const Section& part, Block& out) {
+  if (!merge_.parked().restore_for(part, out)) return std::nullopt;
   journal_.append(part);
   Block outcome(out.data());
-  // A site of an earlier version would ignore a revival, and so come to differ from the others.
-  merge_.answers_expiries =
-      postponed == nullptr && std::ranges::all_of(protocols_, [](const auto& each) {
-        return each.second >= kProtocolOfRevivals;
-      });
+  merge_.answers_expiries = may_revive && postponed == nullptr;
   Merge::Taken taken = merge_.take_last(has_, &outcome, true);
   if (taken.is_busy) {
     journal_.drop_last();

@@ -72,7 +72,21 @@ class KeyReplay {
   const values::StreamValue* stream() { return data_.find_stream(database_, name_); }
   // Their writes run again only because of our removal.
   void begin(const Step& step) { out_.origin = (step.is_ours ? step : *removal_).origin; }
-  bool write(const Command& words) { return out_.write(database_, words); }
+  bool write(const Command& words) {
+    Write given;
+    given.words = words;
+    given.name = short_name(words[0]);
+    end_if_missing(read_edit(given, given.keys().first));
+    return out_.write(database_, words);
+  }
+  // Other sites may have hidden or parked the data that the copy lacks.
+  void end_if_missing(const Edit& edit) {
+    if (!edit.is_addition || edit.replaces) return;
+    Lifetime created{name_};
+    if (entry() != nullptr && edit.type == Type::hash && edit.action == Action::change)
+      created.field = edit.cells[0].name;
+    if (!created.deadline_in(entry())) out_.add_write(database_, created.expiry_command(data_.now()));
+  }
 
   // ---- The whole key.
 
@@ -154,8 +168,9 @@ class KeyReplay {
 
   // A third site may have renewed the data.
   void expire(const Lifetime& lifetime) {
-    if (!lifetime.deadline_in(entry())) return;
-    const std::string command = lifetime.expiry_command(*entry());
+    const std::optional<UnixMs> deadline = lifetime.deadline_in(entry());
+    if (!deadline) return;
+    const std::string command = lifetime.expiry_command(*deadline);
     out_.outcome.run_all(database_, command);
     out_.add_write(database_, command);
   }
@@ -345,8 +360,9 @@ class KeyReplay {
     for (const Step& step : steps_) {
       const Parsed each(step);
       if (each.edit.type != Type::stream || each.edit.action != Action::put) continue;
-      const Id id = *added_.insert(stream_id_in(each.edit.cells[0].name)).first;
       begin(step);
+      if (added_.empty()) end_if_missing(each.edit);
+      const Id id = *added_.insert(stream_id_in(each.edit.cells[0].name)).first;
       std::string command;
       resp::append_command(command, each.write.words);
       out_.add_write(database_, command);

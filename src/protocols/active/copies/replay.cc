@@ -144,9 +144,14 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
     cover_.has_whole_keys = true;
     return;
   }
-  // A key that only they have, although they have not written it, was removed without a trace.
-  if (!key.exists && !key.is_contested() && overflowed_.at(slot) != nullptr) key.is_whole = true;
-  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_))) {
+  const auto is_local = [](const auto& step) { return Writes(step.command, 0, 0).next()->is_local(); };
+  if (std::ranges::all_of(key.theirs, is_local)) key.theirs.clear();
+  // A key that they have not changed must end with our value. If we lack it, although we have not
+  // written it, then it was removed without a trace.
+  const bool is_ours = !key.is_contested() && (key.our_time != 0 || !key.ours.empty() ||
+                                               (!key.exists && overflowed_.at(slot) != nullptr));
+  if (!key.is_whole && (key.ours.empty() || replay_key(database, text, key, out_)) &&
+      !(is_ours && differs(text, data_.find(database, text), key.value, data_.now()))) {
     cover_.has_whole_keys = cover_.has_whole_keys || key.is_whole;
     return write_folds(name, key);
   }

@@ -1,22 +1,31 @@
 #include "protocols/active/copies/untraced_key.h"
 
+#include <set>
 #include <tuple>
+
+#include "base/number.h"
+#include "protocols/active/expiry.h"
 
 namespace banyan::active {
 
 namespace {
 
-// A value without its deadline, in a form that does not depend on the order in a hash table.
+// A value in a form that does not depend on the order in a hash table.
 struct Content {
   std::vector<Bytes> ordered;
   std::vector<std::tuple<Bytes, Bytes, Bytes>> unordered;
+  UnixMs deadline = kNoExpiry;
 
-  friend bool operator==(const Content&, const Content&) = default;
+  bool is_like(const Content& other) const {
+    return ordered == other.ordered && unordered == other.unordered;
+  }
 };
 
-// The result holds views of `commands`, which come from whole_commands().
-Content content_of(Bytes commands) {
+// The result holds views of `commands`, which come from whole_commands(). It lacks the data
+// that have expired at `now`.
+Content content_of(Bytes commands, UnixMs now = 0) {
   Content content;
+  std::set<Bytes> expired;
   Writes writes(commands, 0, 0);
   while (const Write* const write = writes.next()) {
     const std::vector<Bytes>& words = write->words;
@@ -28,21 +37,35 @@ Content content_of(Bytes commands) {
         content.unordered.emplace_back(words[0], words[i], words[i + 1]);
     } else if (words[0] == "HPEXPIREAT") {
       content.unordered.emplace_back(words[0], words.back(), words[2]);
-    } else if (words[0] != "PEXPIREAT") {
+      if (has_passed(parse_int(words[2]).value_or(0), now)) expired.insert(words.back());
+    } else if (words[0] == "PEXPIREAT") {
+      content.deadline = parse_int(words[2]).value_or(kNoExpiry);
+    } else if (words[0] != "DEL") {
+      if (words[0] == "SET" && words.size() > 4) content.deadline = parse_int(words[4]).value_or(0);
       content.ordered.insert(content.ordered.end(), words.begin(),
                              words[0] == "SET" ? words.begin() + 3 : words.end());
     }
   }
+  std::erase_if(content.unordered,
+                [&](const auto& each) { return expired.contains(std::get<1>(each)); });
   std::ranges::sort(content.unordered);
-  return content;
+  const bool is_empty = content.ordered.empty() && content.unordered.empty();
+  return is_empty || has_passed(content.deadline, now) ? Content() : content;
 }
 
 bool has_content(Bytes name, const store::Entry& entry, Bytes commands) {
   const std::string present = whole_commands(name, &entry);
-  return present == commands || content_of(present) == content_of(commands);
+  return present == commands || content_of(present).is_like(content_of(commands));
 }
 
 }  // namespace
+
+bool differs(Bytes name, const store::Entry* entry, Bytes value, UnixMs now) {
+  const std::string present = whole_commands(name, entry);
+  if (present == value) return false;
+  const Content one = content_of(present, now), other = content_of(value, now);
+  return !one.is_like(other) || one.deadline != other.deadline;
+}
 
 bool decide_untraced_key(unsigned database, Bytes name, ReplayedKey& key, bool is_outdated,
                          Replayed& out) {

@@ -97,8 +97,8 @@ TEST(Untraced, an_old_backup_brings_nothing_back_and_later_writes_are_kept) {
 // Site 1 has forgotten site 0, in which the key expires after each series of writes.
 TEST(Untraced, an_expiry_counts_if_the_site_that_copies_has_set_its_deadline) {
   const UntracedStory stories[] = {
-      {"SET k 1", "", "PEXPIRE k 5", "", ""},
-      {"SET k 1", "", "PEXPIRE k 5", "INCR k; PEXPIRE k 5", ""},
+      {"SET k 1", "", "PEXPIRE k 5", "", "[1]"},
+      {"SET k 1", "", "PEXPIRE k 5", "INCR k; PEXPIRE k 5", "[1]"},
       {"SADD k a", "", "DEL k; SADD k b; PEXPIRE k 5", "SADD k c; PEXPIRE k 5", "[a]"},
       {"SET k 1 PX 50", "PERSIST k", "", "", "1"}};
   TestSites sites(2, true);
@@ -122,6 +122,7 @@ TEST(Untraced, a_renewed_field_that_the_other_site_lacks_is_set_aside) {
   ASSERT_TRUE(sites.settle());
   write_to(sites, 0, "HPERSIST k FIELDS 1 f");
   sites.advance(100);
+  sites[1].lifetimes().horizon.final_before = store::kNever;
   sites[1].expire();
   write_apart(sites, 1, "SET other 1");
   expect_outcome(sites, 0, {.outcome = "g=2[g=2 f=1]"});

@@ -1,6 +1,8 @@
 // The sections of a Journal. journal_index.cc has its index.
 #include "protocols/active/journal/journal.h"
 
+#include <cstring>
+
 #include "base/check.h"
 
 namespace banyan::active {
@@ -16,6 +18,9 @@ void Journal::append(const Section& section) {
   const Position furthest = std::max(section.to, ends.empty() ? 0 : ends[ends.end() - 1].position);
   ends.push_back({furthest, end()}, section_room_);
   if (std::optional<Cover> cover = section.cover()) covers_[end()] = std::move(cover->writes);
+  if (!section.bytes.empty() && ::memmem(section.bytes.data(), section.bytes.size(),
+                                         kParkedMark.data(), kParkedMark.size()) != nullptr)
+    parkings_.push_back(end());
   sections_.push_back(section, section_room_);
   if (!slots_.is_one_span_of_all()) slots_.add(section.had->slots());
 }
@@ -30,6 +35,7 @@ void Journal::drop_last() {
   by_writer_.at(sections_.header(end() - 1).writer).pop_back();
   sections_.pop_back(section_room_);
   covers_.erase(end());
+  if (!parkings_.empty() && parkings_.back() == end()) parkings_.pop_back();
   CHECK(indexed_ <= end());
 }
 
@@ -39,6 +45,7 @@ void Journal::trim_front() {
   if (ends->second.empty()) by_writer_.erase(ends);
   while (!places_.empty() && number_of(places_.first()) == first()) places_.pop_front();
   covers_.erase(first());
+  if (!parkings_.empty() && parkings_.front() == first()) parkings_.pop_front();
   sections_.pass(first());
   sections_.pop_front();
   while (!flushes_.empty() && !is_kept(flushes_.front().ref)) flushes_.pop_front();

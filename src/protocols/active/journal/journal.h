@@ -3,6 +3,8 @@
 //
 // Vocabulary   Sections have *numbers*, which do not change when the front is trimmed. A *ref* is
 //              the number of a write in the index. A write has one ref for each of its keys.
+//              Local expiries (expiry.h) are not among the writes to a key. Those that park data
+//              form a chain of their own.
 // Cost         The index is built on first use, so writes without concurrent writes from other
 //              sites never enter it. It takes 24 bytes for each write, and 11 to 21 for each key.
 //              The part for the keys stays in memory. The rest can be moved to disk (shelf.h).
@@ -96,6 +98,10 @@ class Journal {
   // `from`. Returns false if no key has more than a few writes.
   bool prefetch(const SomeKeys& keys, Number from) const;
   Ref last_of(unsigned database, Bytes key) const;
+  Ref last_parking(unsigned database, Bytes key) const { return last_of(database + kParked, key); }
+  // The sections that may park data, in ascending order. They need no index.
+  const std::deque<Number>& parkings() const { return parkings_; }
+  bool has_flush(unsigned database, Ref after, Ref before) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
@@ -164,6 +170,7 @@ class Journal {
     Position position;
     Number number;
   };
+  static constexpr unsigned kParked = 1 << 16;   // is added to the number of a database
   static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
@@ -196,6 +203,7 @@ class Journal {
   Slots slots_;  // includes the slots of all sections
   std::map<Writer, ShelvedQueue<End, 256>> by_writer_;
   std::map<Number, Progress> covers_;
+  std::deque<Number> parkings_;
   Number indexed_ = 0;
   Number linked_from_ = 0;  // add() does not read the disk for sections before this one
   ShelvedQueue<Place, 512> places_{1};

@@ -156,7 +156,9 @@ Journal::Ref Journal::last_of(unsigned database, Bytes key) const {
 }
 
 Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
-  const auto [shard_number, tag] = hash_of(write.database, key);
+  if (write.is_final()) return 0;
+  const auto [shard_number, tag] =
+      hash_of(write.database + (write.is_parking() ? kParked : 0), key);
   shards_.resize(kShards);
   Shard& shard = shards_[shard_number];
   if (shard.used * 4 >= shard.buckets.size() * 3) grow(shard);
@@ -201,6 +203,12 @@ bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visi
     end = std::ranges::lower_bound(flushes_, last.run, {}, &Flush::ref);
   }
   return false;
+}
+
+bool Journal::has_flush(unsigned database, Ref after, Ref before) const {
+  return std::any_of(std::ranges::upper_bound(flushes_, after, {}, &Flush::ref),
+                     std::ranges::lower_bound(flushes_, std::max(before, after + 1), {}, &Flush::ref),
+                     [&](const Flush& each) { return each.empties(database); });
 }
 
 // Adds the first and the last flush of each run between two refs, the latest first. The key has no

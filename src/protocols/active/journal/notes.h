@@ -40,8 +40,8 @@ enum class Note : char {
   // write does not name the elements that it removes, their hashes follow after a #.
   list = 'l',
   // What the next write has removed: for XTRIM MAXLEN, the entries below this ID, and for an
-  // expiry,
-  // data with this deadline (expiry.h).
+  // expiry (expiry.h), data with this deadline. A final expiry has no content. In one that parks
+  // its data, kParkedMark and their value follow.
   below = 'b',
   // The next write, a DEL, and this many bytes after it together write one value. If the content
   // begins with =, it holds the value itself, and the next write is a revival (expiry.h).
@@ -50,6 +50,8 @@ enum class Note : char {
 };
 
 inline constexpr Bytes kNotePrefix = "active:";
+// Version 0.4.0 reads the text after the = as the commands of the value, and skips this PING.
+inline constexpr Bytes kParkedMark = "=*1\r\n$4\r\nPING\r\n";
 
 inline std::string note_text(Note kind, Bytes content = {}) {
   std::string text(kNotePrefix);

@@ -97,6 +97,14 @@ struct Write {
   Dot first_dot(const Section& in) const {
     return first_dot_of({in.time, in.writer, position}, origin);
   }
+  // The two kinds of local expiry (expiry.h).
+  bool is_final() const { return note && note->kind == Note::below && note->content.empty(); }
+  bool is_parking() const {
+    return note && note->kind == Note::below &&
+           note->content.substr(std::min(note->content.find('='), note->content.size()))
+               .starts_with(kParkedMark);
+  }
+  bool is_local() const { return is_final() || is_parking(); }
   bool is_flush() const { return name == short_name("flushdb") || name == short_name("flushall"); }
   bool is_function() const { return name == short_name("function"); }
   // Catalogs of search indexes merge in any order, so the write needs no rule.

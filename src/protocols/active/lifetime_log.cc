@@ -1,0 +1,219 @@
+#include "protocols/active/lifetime_log.h"
+
+#include <set>
+
+#include "base/number.h"
+#include "commands/collections/hash_access.h"
+#include "resp/by_server.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+namespace {
+
+using commands::Call;
+
+thread_local bool is_in_write = false;
+
+bool is_among(Bytes name, Bytes names) { return names.contains(" " + std::string(name) + " "); }
+
+std::size_t find_word(const Call& call, Bytes word) {
+  for (std::size_t i = 2; i < call.size(); ++i)
+    if (call.is(i, word)) return i;
+  return 0;
+}
+
+bool has_only_expired_fields(const store::Entry& entry, UnixMs now) {
+  const values::HashView hash(entry.body());
+  bool is_over = has_passed(hash.soonest_expiry(), now);
+  for (std::uint64_t cursor = 0; is_over;) {
+    cursor = hash.scan(cursor, [&](const values::HashField& each) {
+      is_over = is_over && has_passed(each.expiry, now);
+    });
+    if (cursor == 0) break;
+  }
+  return is_over;
+}
+
+// A command with two keys moves elements to the second one. A hash without a living field counts as
+// missing, because other sites may have deleted it with its deadline.
+Beginning beginning_of(Call& call) {
+  if (call.keys.empty()) return Beginning::none;
+  const store::Entry* const entry = call.db.peek(call.keys.back());
+  if (entry == nullptr) return Beginning::key;
+  if (entry->type() != values::Type::hash) return Beginning::none;
+  const bool expires = call.db.context().removes_expired();
+  if (expires && has_only_expired_fields(*entry, call.now()))
+    return (void)collections::expire_fields(call.db, call.keys.back(), SIZE_MAX), Beginning::key;
+  if (!call.spec.name.starts_with("hincrby") && call.spec.name != "hsetnx") return Beginning::none;
+  const std::optional<UnixMs> deadline = Lifetime{{}, call.arg(2)}.deadline_in(entry);
+  return !deadline || (expires && has_passed(*deadline, call.now())) ? Beginning::field
+                                                                     : Beginning::none;
+}
+
+// Returns true if the command sets a deadline that has passed, whatever the present one is.
+bool ends_at_once(const Call& call) {
+  const Bytes name = call.spec.name;
+  if (!name.ends_with("getex") && (find_word(call, "nx") != 0 || find_word(call, "gt") != 0))
+    return false;
+  const std::size_t word = name.ends_with("getex") ? 3 : 2;
+  const std::string unit = word == 3 && call.size() > 3 ? lower(call.arg(2)) : std::string(name);
+  const std::optional<std::int64_t> time = word < call.size() ? parse_int(call.arg(word)) : std::nullopt;
+  if (!time || unit == "fields") return false;
+  return *time <= (!unit.ends_with("at") ? 0 : call.now() / (unit.contains("pex") || unit == "pxat" ? 1 : 1000));
+}
+
+// Returns what the command deletes if it exists, or nothing if that depends on its value.
+Command deletion_in(const Call& call) {
+  const Bytes name = call.spec.name;
+  if (is_among(name, " del unlink hdel srem zrem vrem xdel "))
+    return {call.words.begin(), call.words.end()};
+  const bool deletes = name.starts_with("json.")
+                           ? call.size() == 2 || call.arg(2) == "$" || call.arg(2) == "."
+                       : name == "delex" ? call.size() == 2
+                                         : name.ends_with("getdel") || ends_at_once(call);
+  if (!deletes) return {};
+  if (!name.starts_with('h')) return {"DEL", call.arg(1)};
+  Command words{"HDEL", call.arg(1)};
+  const std::size_t count = find_word(call, "fields") + 1;
+  const auto fields = call.words.subspan(count + 1, static_cast<std::size_t>(*parse_int(call.arg(count))));
+  words.insert(words.end(), fields.begin(), fields.end());
+  return words;
+}
+
+// Takes back what the command wants to be logged. The expiries that it has met stay.
+std::string take_logged(Call& call) {
+  commands::Effects& effects = call.effects();
+  const bool is_verbatim = effects.verbatim() && effects.dirty() > 0;
+  std::string logged(effects.encoded());
+  effects.take_back();
+  logged.erase(0, effects.encoded().size());
+  if (is_verbatim) resp::append_command(logged, call.words);
+  return logged;
+}
+
+void mark_beginning(Call& call, Beginning beginning) {
+  if (commands::Effects& effects = call.effects(); effects.verbatim()) {
+    if (effects.dirty() == 0) return;
+    const std::string name = marked_name(call.words[0], beginning);
+    thread_local Command words;
+    words.assign(call.words.begin(), call.words.end());
+    words[0] = name;
+    return effects.instead(words);
+  }
+  std::string logged = take_logged(call);
+  Writes writes(logged, 0, 0);
+  while (const Write* const write = writes.next()) {
+    const std::size_t word = write->keys().first;
+    if (word == 0 || write->words[word] != call.keys.back().text) continue;
+    const Bytes name = write->words[0];
+    std::ranges::copy(marked_name(name, beginning), logged.begin() + (name.data() - logged.data()));
+    break;
+  }
+  call.effects().instead_encoded(logged);
+}
+
+}  // namespace
+
+LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec,
+                                            bool logs_whole_values) {
+  const bool writes = has(spec.flags, commands::Flag::write);
+  const bool sets = is_among(spec.name, " getset mset msetex msetnx psetex set setex setnx ");
+  return {.writes = writes,
+          .sets_string = sets,
+          .may_create = writes && !logs_whole_values && !sets &&
+                        (has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove"),
+          .may_delete = is_among(
+              spec.name,
+              " del delex expire expireat getdel getex hdel hexpire hexpireat hgetdel hgetex hpexpire"
+              " hpexpireat json.del json.forget pexpire pexpireat srem unlink vrem xdel zrem ")};
+}
+
+LifetimeLog::Scope::Scope(const LifetimeLog& log, Call& call, Traits traits)
+    : log_(log),
+      call_(call),
+      may_delete_(traits.may_delete),
+      may_be_parked_(log.has_parked) {
+  const Bytes name = call.spec.name;
+  is_in_write = true;
+  // Most commands that set a deadline leave expired data hidden.
+  if (may_delete_ && name.contains("ex") && ends_at_once(call))
+    call.db.context().expiry = commands::ExpiryMode::remove;
+  if (traits.may_create) beginning_ = beginning_of(call);
+  if (may_be_parked_ && (!traits.sets_string || name.ends_with("nx") || find_word(call, "nx") != 0))
+    for (const store::Key& key : call.keys)
+      if (call.db.peek(key) == nullptr) missing_.push_back(key.text);
+}
+
+LifetimeLog::Scope::~Scope() { is_in_write = false; }
+
+void LifetimeLog::Scope::end() {
+  if (beginning_ != Beginning::none) mark_beginning(call_, beginning_);
+  if (may_delete_) log_deletion();
+  if (may_be_parked_ && (!missing_.empty() || call_.spec.name.starts_with('h'))) share_expiries();
+}
+
+// HDEL is logged with all its fields, but HGETDEL and the like only with those that they find.
+void LifetimeLog::Scope::log_deletion() {
+  commands::Effects& effects = call_.effects();
+  const bool has_changed = effects.dirty() > 0, is_of_fields = call_.spec.name.starts_with('h');
+  const bool has_met_expired = !has_changed && effects.count() > 0;
+  if (!(log_.horizon.may_lack_keys || may_be_parked_ || has_met_expired) ||
+      (has_changed && (!is_of_fields || call_.spec.name == "hdel")) ||
+      (!is_of_fields && call_.db.peek(call_.key()) != nullptr))
+    return;
+  const Command words = deletion_in(call_);
+  if (words.empty()) return;
+  const std::string logged = take_logged(call_);
+  effects.instead(words);
+  effects.instead_encoded(logged);
+}
+
+// Puts a shared expiry in front of each logged write that relies on the absence of parked data.
+void LifetimeLog::Scope::share_expiries() {
+  const Bytes name = call_.spec.name;
+  const bool creates_fields =
+      beginning_ == Beginning::field || (name == "hsetex" && find_word(call_, "fnx") != 0);
+  std::set<Bytes> missing(missing_.begin(), missing_.end());
+  const std::string logged = take_logged(call_);
+  std::string all;
+  Bytes rest = logged;
+  Writes writes(logged, call_.db.number(), 0);
+  while (const Write* const write = writes.next()) {
+    all += Bytes(rest.data(), write->raw.data());
+    rest = Bytes(write->raw.data(), rest.data() + rest.size());
+    const Write::Keys keys = write->database == call_.db.number() ? write->keys() : Write::Keys();
+    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step) {
+      const Edit edit = read_edit(*write, i);
+      const bool is_deletion = edit.action == Edit::Action::remove_key && edit.whole == 0;
+      if (edit.is_emptied ? name.starts_with('h') : missing.erase(edit.key) > 0 && !is_deletion)
+        all += Lifetime{edit.key}.expiry_command(call_.now());
+      else if (creates_fields && edit.is_addition)
+        for (const Edit::Cell& cell : edit.cells)
+          all += Lifetime{edit.key, cell.name}.expiry_command(call_.now());
+    }
+  }
+  call_.effects().instead_encoded(all += rest);
+}
+
+void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
+                                const store::Entry& entry, std::optional<Bytes> field) const {
+  if (!context.effects.wanted()) return;
+  const Lifetime lifetime{entry.key(), field};
+  const bool is_emptied =
+      entry.type() == values::Type::hash && values::HashView(entry.body()).size() == 0;
+  const UnixMs deadline = is_emptied ? context.now - 1 : lifetime.deadline_in(&entry).value_or(kNoExpiry);
+  const bool is_final = deadline < horizon.final_before;
+  const Expiry kind = is_in_write || !horizon.choose ? Expiry::shared
+                      : is_final ? Expiry::final
+                                 : horizon.choose(context, database, entry.key(), field || is_emptied);
+  if (kind == Expiry::parking) has_parked = true;
+  if (kind != Expiry::shared || (!is_final && !is_emptied))
+    return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});
+  // The deletion of the empty hash would also remove the fields that are parked.
+  if (!is_emptied || !has_parked) return;
+  context.effects.before({"PING", note_text(Note::below, std::to_string(context.now))});
+  context.effects.before({resp::by_server("DEL"), entry.key()});
+}
+
+}  // namespace banyan::active

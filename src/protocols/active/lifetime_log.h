@@ -1,0 +1,56 @@
+// LifetimeLog: what a site logs where the lifetime of a key or field begins or ends (expiry.h).
+//
+// The rule     A write that creates a key or field is marked (lifetime_marks.h). What a client finds
+//              missing may only have expired here, and be alive in another site. A deletion is then
+//              logged even if it finds nothing, and any other write is preceded by a shared expiry,
+//              which that site can answer. An unconditional SET needs none.
+// Threads      Any worker may run commands. To change `horizon`, it must be alone on the node.
+#pragma once
+
+#include <atomic>
+#include <functional>
+
+#include "commands/call.h"
+#include "protocols/active/expiry.h"
+
+namespace banyan::active {
+
+class LifetimeLog {
+ public:
+  struct Horizon {
+    UnixMs final_before = 0;     // data with an earlier deadline cannot be renewed any more
+    bool may_lack_keys = false;  // this site may have deleted data that another one has renewed
+    // See choose_expiry(). It is empty unless all sites know local expiries.
+    std::function<Expiry(const commands::Context&, unsigned database, Bytes key, bool is_field)> choose{};
+  };
+  Horizon horizon;
+  mutable std::atomic<bool> has_parked = false;  // the journal may hold parked data
+
+  struct Traits {
+    bool writes = false, sets_string = false, may_create = false, may_delete = false;
+    static Traits of(const commands::CommandSpec& spec, bool logs_whole_values);
+  };
+  // Exists while a write command runs.
+  class Scope {
+   public:
+    Scope(const LifetimeLog& log, commands::Call& call, Traits traits);
+    Scope(const Scope&) = delete;
+    ~Scope();
+    void end();  // the command has succeeded, and has given its effects
+
+   private:
+    void log_deletion();
+    void share_expiries();
+
+    const LifetimeLog& log_;
+    commands::Call& call_;
+    const bool may_delete_, may_be_parked_;
+    Beginning beginning_ = Beginning::none;
+    std::vector<Bytes> missing_;  // the keys that the command has found missing
+  };
+  // `entry` is an empty hash if its last field has expired.
+  void before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
+                     std::optional<Bytes> field) const;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,49 @@
+// ParkedData: puts data back that a local expiry has moved from the keyspace to the journal
+// (expiry.h). The merge then finds each key as if it had only been hidden.
+//
+// The rule     Parked data are put back unless a later write has replaced or removed them. An
+//              expiry of another site counts too if its author had seen all earlier writes to the
+//              key, because a copy of that site lacks the data as well.
+// Invariants   No other site learns of this. It is logged as the outcome of a merge.
+// Cost         Each expiry, and each write that follows one to the same hash, is read once.
+// Threads      The caller is alone on the node.
+#pragma once
+
+#include "protocols/active/histories.h"
+
+namespace banyan::active {
+
+// The sites that are away, and the time after which no write has reached them.
+struct Absence {
+  std::vector<std::string> sites{};
+  Time since = 0;
+};
+// Returns how this site logs an expiry that no client has caused, and that is not final by its
+// deadline. Only the last few writes to the key that are in the index are searched.
+Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
+                     Bytes key, bool is_field);
+
+class ParkedData {
+ public:
+  explicit ParkedData(Journal& journal) : journal_(journal) {}
+
+  // Call this before the section is merged. Returns false if it must be called again, because it
+  // has only built a part of the index.
+  bool restore_for(const Section& section, Block& out);
+  // A site whose clock is ahead parks data that the others can still renew after they have seen the
+  // expiry. This restores some of them before they are trimmed, and returns true if more may be left.
+  bool restore_early(const Progress& stable, UnixMs final_before, Data& data);
+  void restore_apart(const KeyName& name, Data& data);  // in a transaction of its own
+  // For use within a merge, of which the write at `end` is the next.
+  void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX);
+  void after_trim();
+
+ private:
+  bool is_indexed();
+
+  Journal& journal_;
+  std::map<KeyName, Journal::Ref> read_until_;  // the last expiry that was dealt with
+  Journal::Number checked_until_ = 0;           // by restore_early()
+};
+
+}  // namespace banyan::active
