@@ -91,7 +91,6 @@ class Data(Row):
     mark: Callable[[int], str] = str  # from the number of a write among those of its key
     stock: Callable[[str], list[Command]] = lambda key: []  # what the key holds at the start
     shows_repeats: bool = True   # False: a mark may be found although its write did not run
-    is_merged_by_copies: bool = True  # False: copies of earlier versions keep the later value
     deletes: bool = False        # the mark of a write is that a member is gone
     is_renewed: bool = False     # each write is followed by PEXPIRE
     document: str = ""           # each write is preceded by its creation, in case it is missing
@@ -105,7 +104,7 @@ TYPES = [
     Data("lists"),
     Data("counters", write=lambda key, _: ("INCR", key), mark=lambda _: "increment",
          read=read_counter),
-    Data("strings", write=lambda key, mark: ("APPEND", key, mark + ";"), is_merged_by_copies=False,
+    Data("strings", write=lambda key, mark: ("APPEND", key, mark + ";"),
          read=lambda call, key, _: counted((call("GET", key) or b"").split(b";")[:-1])),
     Data("hashes", write=lambda key, mark: ("HINCRBY", key, mark, 1), read=read_hash),
     Data("sets", write=lambda key, mark: ("SADD", key, mark),
@@ -121,7 +120,7 @@ TYPES = [
          mark=lambda _: "increment", weight=0.5),
     Data("expiring-fields", excludes="with-redis-7", read=read_hash, weight=0.5,
          write=lambda key, mark: ("HSETEX", key, "PX", LONG_LIFETIME_MS, "FIELDS", 1, mark, 1)),
-    Data("filters", excludes=setups.OTHER_PRODUCTS, read=read_filter, is_merged_by_copies=False,
+    Data("filters", excludes=setups.OTHER_PRODUCTS, read=read_filter,
          write=lambda key, mark: ("BF.INSERT", key, "CAPACITY", 5000, "ERROR", "0.0000000001",
                                   "ITEMS", mark)),
     Data("documents", excludes=WITHOUT_JSON, document=SMALL_DOCUMENT, read=read_document,

@@ -2,7 +2,6 @@
 import json
 import threading
 import time
-from collections.abc import Callable
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
@@ -57,7 +56,6 @@ class Journal:
         self.result = Result()
         self.began = time.monotonic()
         self.lock = threading.RLock()
-        self.circumstances: Callable[[], str] = str  # what may explain a failure to recover
 
     def note(self, text: str) -> None:
         now = time.time()  # as in the logs of the servers
@@ -68,8 +66,6 @@ class Journal:
     def find(self, kind: str, text: str) -> None:
         """Only the first finding of each kind in a round is kept."""
         assert kind in KINDS, kind
-        if kind.startswith("recovery/"):
-            text += self.circumstances()
         with self.lock:
             found = self.result.findings
             if not any(each.kind == kind and each.round == self.result.rounds for each in found):

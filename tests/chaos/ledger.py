@@ -32,7 +32,6 @@ class Allowance:
     window: tuple[float, float] | None = None  # writes that were under way in it may be lost
     is_all_lost: bool = False    # no copy was bound to survive
     may_repeat: bool = False
-    has_copied_sites: bool = False
     has_empty_site: bool = False  # until its copy arrives, it has nothing to delete
     has_wrong_clock: bool = False
     span_s: float | None = None  # of the window, only the writes of so many seconds may be lost
@@ -77,8 +76,7 @@ class Account:
 
     def lost(self, found: Marks, allowance: Allowance) -> str:
         """Describes the acknowledged writes that are missing; empty if there are none."""
-        if allowance.is_all_lost or self.data.is_renewed and allowance.has_wrong_clock or \
-                allowance.has_copied_sites and not self.data.is_merged_by_copies:
+        if allowance.is_all_lost or self.data.is_renewed and allowance.has_wrong_clock:
             return ""
         binding, kept = list(filter(allowance.binds, self.writes)), self.kept
         if self.data.deletes and allowance.has_empty_site:

@@ -111,17 +111,10 @@ def span_of(deployment: Deployment, story: Story) -> float | None:
 
 def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> Allowance:
     sites = len(deployment.sites)
-    # In earlier versions, a site that copies another one does not follow all merge rules.
-    has_copied = sites > 1 and bool(story.blows or story.operations) and \
-        deployment.plan.has("with-previous-banyan", "from-previous-banyan") and \
-        (deployment.plan.has("small-backlog") or bool(story.forgetful()))
-    # Three sites are exact as long as all but one stay connected.
-    struck_sites = {deployment.site_of(member) for blow in story.blows for member in blow.members}
     proxy_repeats = deployment.plan.has("repeating-proxy") and bool(story.blows or story.operations)
     return Allowance(window_of(deployment, story, promise),
                      is_all_lost=loses_everything(deployment, story, promise),
-                     may_repeat=proxy_repeats or has_copied and sites > 2 and
-                     (len(struck_sites) > 1 or story.has("one-way-cut")),
+                     may_repeat=proxy_repeats,
                      has_empty_site=sites > 1 and any(blow.is_emptying for blow in story.blows),
-                     has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"),
+                     has_wrong_clock=story.has("wrong-clock"),
                      span_s=span_of(deployment, story))

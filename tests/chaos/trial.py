@@ -31,7 +31,7 @@ from .programs import Programs
 from .promises import promise_for
 from .routes import CIRCLES
 from .story import Story, allowance_for
-from .wholeness import circumstances, last_words, require_whole
+from .wholeness import last_words, require_whole
 from .workload import Workload
 
 T = TypeVar("T")
@@ -53,7 +53,6 @@ class Broken(Exception):
 class Trial:
     def __init__(self, deployment: Deployment, scripts: Path) -> None:
         self.deployment, self.plan, self.journal = deployment, deployment.plan, deployment.journal
-        self.journal.circumstances = partial(circumstances, deployment)
         self.promise = promise_for(self.plan)
         self.workload = Workload(deployment, scripts)
         self.honesty = Honesty(deployment, self.workload)

@@ -1,6 +1,5 @@
 """Whether a deployment is whole: every node has its role, and knows those of the others."""
 import re
-from contextlib import suppress
 from typing import Any
 
 from .deployment import Deployment, Group, Site
@@ -96,19 +95,6 @@ def require_whole(deployment: Deployment) -> None:
             raise NotYet(f"{member} keeps ending: {last_words(member)}")
     for site in deployment.sites:
         require_site(deployment, site)
-
-
-def circumstances(deployment: Deployment) -> str:
-    """Causes that the symptom of a failure would not show."""
-    for site in deployment.sites:
-        others = [each for other in deployment.sites if other is not site
-                  for each in other.sentinels]
-        for sentinel in [each for each in site.sentinels if each.is_up and others]:
-            with suppress(*TROUBLE):
-                known = sentinel.call("SENTINEL", "SENTINELS", site.groups[0].name)
-                if any(other.is_at(fields(each)["ip"]) for each in known for other in others):
-                    return f" (in {site.name}, Sentinels know those of another site)"
-    return ""
 
 
 def last_words(member: Member) -> str:

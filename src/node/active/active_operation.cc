@@ -125,9 +125,12 @@ std::string ActiveSite::info() {
   for (SitePeer& peer : peers_) {
     if (peer.state() < (worst != nullptr ? worst->state() : SiteLink::State::online)) worst = &peer;
     peers += fmt::format(
-        "active_peer{}:name={},state={},lag_ms={},unsent_bytes={},skew_ms={},protocol={}\r\n",
-        number++, peer.name(), peer.state_name(), peer.lag_ms(), peer.unsent_bytes(),
-        peer.skew_ms(), peer.protocol());
+        "active_peer{}:name={},state={},lag_ms={},unsent_bytes={},skew_ms={},protocol={}", number++,
+        peer.name(), peer.state_name(), peer.lag_ms(), peer.unsent_bytes(), peer.skew_ms(),
+        peer.protocol());
+    std::string cause(peer.state() == SiteLink::State::refused ? peer.failing().error.cause() : "");
+    std::ranges::replace(cause, ',', ';');  // clients split the line at each comma
+    peers += (cause.empty() ? "" : ",error=" + cause) + "\r\n";
   }
   std::string out = fmt::format(
       "active_site:{}\r\nactive_state:{}\r\n{}active_fresh_bytes:{}\r\nactive_index_bytes:{}\r\n"

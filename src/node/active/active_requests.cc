@@ -74,6 +74,8 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
   active::Standing standing = active::Standing::unpack(in);
   if (!in.is_good())
     return fail("The request cannot be read; the sites may run incompatible versions");
+  if (standing.newest_protocol < active::kOldestProtocol)
+    return fail(context_->refuse(context_->too_old_text(words[1])));
   if (!standing.protocol())
     return fail(fmt::format(
         "{} supports versions {} to {} of the protocol between sites, but {} supports {} to {}",
@@ -96,10 +98,8 @@ void ActiveSite::readmit(const std::string& site) {
 }
 
 active::Plan ActiveSite::plan_for(const std::string& site, const active::Standing& asking) {
-  active::Standing ours = context_->standing(asking.has, site);
-  // An earlier version can get the writes that a section covers only by a copy.
-  if (asking.protocol() < 3U) ours.trimmed.add(data().site().journal().covered().only(ours.has));
-  return active::make_plan(asking, ours, site > data().site().name());
+  return active::make_plan(asking, context_->standing(asking.has, site),
+                           site > data().site().name());
 }
 
 Result<std::string> ActiveSite::begin_feed(std::uint64_t client,

@@ -21,6 +21,7 @@ class SiteConnection final : private client::ConnectionHandler {
   void ask(std::initializer_list<Bytes> words, const OnReply& on_reply, std::size_t times = 1);
   std::size_t awaited() const { return connection_.awaited(); }
 
+  void refuse(std::string cause) { failure_ = std::move(cause), is_refused_ = true; }
   bool has_failed();
   const std::string& failure() const { return failure_; }
   // True if the failure has a cause that will not go away by itself.

@@ -4,13 +4,23 @@
 
 namespace banyan::node {
 
-std::string SiteContext::refuse_documents(const std::string& site) {
-  std::string reason = data.site().name() +
-                       " has JSON documents, vector sets or writes to them, which the version of " +
-                       site + " cannot hold. Upgrade " + site +
-                       ", and it will receive the writes that it has missed";
-  if (lacking_documents.insert(site).second) node.logger().warning("The site {}.", reason);
+std::string SiteContext::refuse(std::string reason) {
+  if (refusals.insert(reason).second) node.logger().warning("The site {}.", reason);
   return reason;
+}
+
+std::string SiteContext::refuse_documents(const std::string& site) {
+  return refuse(fmt::format(
+      "{0} has JSON documents, vector sets or writes to them, which the version of {1} cannot "
+      "hold. Upgrade {1}, and it will receive the writes that it has missed",
+      data.site().name(), site));
+}
+
+std::string SiteContext::too_old_text(const std::string& site) {
+  return fmt::format(
+      "{1} runs a version before 0.3.0, with which {0} cannot link. Upgrade in steps: first bring "
+      "all sites to 0.3.0 or 0.4.0, while they are linked",
+      data.site().name(), site);
 }
 
 void SiteContext::answer(const DeferredReply& client, std::string message,

@@ -48,9 +48,11 @@ struct SiteContext {
            (was_wanted && !is_trimming);
   }
 
-  // A site of an earlier version would skip the writes to documents. Returns the reason for which
-  // it is refused, and logs that once.
+  // Logs once why the request of another site is refused, and returns that reason.
+  std::string refuse(std::string reason);
+  // A site before version 5 of the protocol would skip the writes to documents.
   std::string refuse_documents(const std::string& site);
+  std::string too_old_text(const std::string& site);
 
   std::string for_sending(std::string message) {
     if (!node.settings().replication.active_compression) return message;
@@ -73,7 +75,7 @@ struct SiteContext {
   std::vector<std::string> names;    // the names of all sites, sorted
   std::set<std::string> online;      // the sites to which this node has working links
   std::set<std::string> exchanging;  // the sites that are linked, but wait for some copy
-  std::set<std::string> lacking_documents;  // see refuse_documents()
+  std::set<std::string> refusals;    // the reasons that refuse() has logged
   active::Slots served;
   active::Progress kept;      // the writes that this site's replicas and disk also have
   std::uint64_t version = 0;  // increases when the content of a report may have changed

@@ -53,8 +53,7 @@ void SiteFeeds::find_namesake(const std::string& site, std::uint64_t node,
                               const active::Slots& slots) {
   const Instant now = context_.now();
   for (auto& [client, feed] : feeds_) {
-    if (feed.node == node || feed.node == 0 || feed.site != site || feed.has.only(slots).empty())
-      continue;
+    if (feed.node == node || feed.site != site || feed.has.only(slots).empty()) continue;
     if (now - std::exchange(feed.namesake_at, now) > kOverlapMax) feed.namesake_since = now;
     feed.has_namesake = now - feed.namesake_since > kOverlapMax;
   }
@@ -99,8 +98,7 @@ bool SiteFeeds::on_turn() {
 void SiteFeeds::queue_use(active::Slot slot, Bytes use) {
   constexpr std::size_t kUsesBytesMax = 128 * 1024;
   for (auto& [client, feed] : feeds_)
-    if (feed.protocol >= 2 && feed.uses.size() < kUsesBytesMax && feed.has.at(slot) != nullptr)
-      feed.uses += use;
+    if (feed.uses.size() < kUsesBytesMax && feed.has.at(slot) != nullptr) feed.uses += use;
 }
 
 // Returns true if there are sections that it has not examined yet.
@@ -147,15 +145,12 @@ bool SiteFeeds::send(Feed& feed) {
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
-  if (feed.protocol >= 3) {
-    // The clocks advance only with the ticks, so most reports can do without them.
-    const bool has_ticked =
-        is_complete && std::exchange(feed.sent_clock, context_.clock) != context_.clock;
-    active::pack(
-        has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite(),
-        out);
-    out.number(feed.has_namesake && now - feed.namesake_at <= kOverlapMax ? 1 : 0);
-  }
+  // The clocks advance only with the ticks, so most reports can do without them.
+  const bool has_ticked =
+      is_complete && std::exchange(feed.sent_clock, context_.clock) != context_.clock;
+  active::pack(
+      has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite(), out);
+  out.number(feed.has_namesake && now - feed.namesake_at <= kOverlapMax ? 1 : 0);
   // The move of a home is sent after all earlier writes, so the new home knows the locks that the
   // old one has granted.
   if (is_complete) (feed.sent_moves = moves).pack(out);

@@ -90,9 +90,12 @@ void SiteLink::connect_later(Duration pause) {
 void SiteLink::take_plan(const resp::Value& reply) {
   active::Unpacker in(reply.text);
   const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
-  plan_ = active::Plan{
+  active::Plan plan{
       .shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
-  protocol_ = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(active::kNewestProtocol));
+  // Version 1 of the protocol accepts any site, and names no version in its reply.
+  protocol_ = static_cast<unsigned>(in.number(active::kNewestProtocol));
+  if (protocol_ < active::kOldestProtocol) return connection_->refuse(context_.too_old_text(site_));
+  plan_ = std::move(plan);
   node_ = in.number();
   their_rested_ = active::Progress::unpack(in).only(slots_).without(plan_->refused);
   plan_->untraced = next();
@@ -140,6 +143,8 @@ void SiteLink::tick() {
   if (copy_connection_ && copy_connection_->has_failed()) end_copy();
   if (connection_ && connection_->has_failed() && answers_.empty()) {
     failure_ = connection_->failure();
+    // Version 2 of the protocol refuses this site itself, but gives no advice.
+    if (failure_.contains(" supports versions 1 to 2 ")) failure_ = context_.too_old_text(site_);
     is_refused_ = connection_->is_refused();
     is_undecided_ = false;
     is_exchanging_ = is_exchanging_ && context_.copier == this;
@@ -160,7 +165,7 @@ void SiteLink::pull() {
         [this](resp::Value reply) {
           answers_.push_back(active::uncompressed(std::move(reply.text)));
           answer_bytes_.add(static_cast<std::int64_t>(answers_.back().capacity()));
-          if (node_ != 0) feeds_.find_namesake(site_, node_, slots_);
+          feeds_.find_namesake(site_, node_, slots_);
         },
         kPullsAtOnce);
 }
@@ -232,13 +237,8 @@ bool SiteLink::take_some(active::Block& out) {
   }
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
-  active::BySite clocks;
-  if (protocol_ >= 3) {
-    clocks = active::unpack_by_site(in);
-    has_namesake_ = in.number(1) != 0;
-  } else {
-    for (const auto& [name, kept] : report.kept) clocks[name] = active::clock_in(slots_, sent_at);
-  }
+  const active::BySite clocks = active::unpack_by_site(in);
+  has_namesake_ = in.number(1) != 0;
   const active::HomeMoves moves = active::HomeMoves::unpack(in);
   if (!in.is_at_end()) KeyUses::take(context_, in.text());
   if (!in.is_good()) return false;

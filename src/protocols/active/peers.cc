@@ -67,13 +67,13 @@ Standing Standing::unpack(Unpacker& in) {
   Standing standing{Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     in.number()};
-  // Version 1 of the protocol does not send version numbers.
+  // Version 1 ends here, and version 2 after its numbers. They are read so far only to be refused.
   for (unsigned* const version : {&standing.oldest_protocol, &standing.newest_protocol})
     *version = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(UINT16_MAX));
   if (in.is_at_end()) return standing;
   standing.node = in.number();
   standing.journal_bytes = in.number(SIZE_MAX / 2);
-  if (in.is_at_end()) return standing;
+  if (in.is_at_end()) return standing;  // version 3
   standing.confirmed = Progress::unpack(in);
   standing.keys = in.number(std::uint64_t{1} << 48);
   return standing;
@@ -89,19 +89,14 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
   const Slots shared = asking.has.only(asked.has).slots(), slots = shared.without(asked.copying);
   Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
   Slots lacks = slots.only(asking.has.lacking(asked.trimmed));
-  // Both sites must come to the same plan, and earlier versions have other rules.
-  const bool is_earlier_version = asking.protocol() < 3U;
   const Slots too_old = slots.only(asking.too_old).without(lacks).without(other_lacks);
-  (has_later_name || is_earlier_version ? lacks : other_lacks).add(too_old);
-  if (is_earlier_version && asking.followed != asked.followed) {
-    lacks.add(other_lacks);
-    other_lacks = lacks;
-  }
+  (has_later_name ? lacks : other_lacks).add(too_old);
   // Writes that are at rest have left no traces. Only a site that has those writes can therefore
   // work out what the other site has changed.
   const Slots both = lacks.only(other_lacks);
   Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
+  // Both sites must come to the same plan, and version 3 has other rules.
   const bool decides_all = asking.protocol() >= 4U;
   if (decides_all) {
     const Slots has_lost = both.only(asking.has.lacking(asked.confirmed));

@@ -16,9 +16,9 @@
 namespace banyan::active {
 
 // The versions of the protocol between sites that this program supports. Two sites use the newest
-// one that both support. Version 2 adds the uses of keys, and sends large slots in parts. Version 3
-// adds covers and clocks. Version 4 adds revivals, and links sites that each have data at rest that
-// the other lacks. Version 5 adds documents, and version 6 local expiries.
+// one that both support. Banyan 0.3.0 speaks version 3. Version 4 adds revivals, and links sites
+// that each have data at rest that the other lacks. Version 5 (Banyan 0.4.0) adds documents, and
+// version 6 adds local expiries.
 inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 6;
 inline constexpr unsigned kProtocolOfDocuments = 5;
 
@@ -50,7 +50,7 @@ struct Standing {
   std::size_t followed = 0;  // the number of third sites that it is following
   unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
   std::uint64_t node = 0;         // a random number that identifies the process
-  std::size_t journal_bytes = 0;  // what an earlier version searches for each piece of a copy
+  std::size_t journal_bytes = 0;  // what version 3 searches for each piece of a copy, or 0
   Progress confirmed{};
   std::size_t keys = 0;  // in all slots of the node
 

@@ -37,7 +37,7 @@ struct SlotState {
   Traces traces{};
   Progress confirmed{};
 
-  // Earlier versions do not record what is confirmed.
+  // The files and copies of Banyan 0.3.0 and earlier do not record what is confirmed.
   static Progress presumed_confirmed(const Progress& rested);
   static std::optional<SlotState> unpack(Unpacker& in);
 };

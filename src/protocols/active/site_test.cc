@@ -161,7 +161,9 @@ TEST(Standing, sites_use_the_newest_protocol_that_both_speak) {
     return Standing::unpack(in).protocol();
   };
   EXPECT_EQ(protocol_with(1, kNewestProtocol + 1), kNewestProtocol);
-  EXPECT_EQ(protocol_with(1, 2, 6), 1U) << "the first version names none";
+  EXPECT_EQ(protocol_with(1, 3, 2), 3U) << "0.3.0 sends two fields less";
+  EXPECT_EQ(protocol_with(1, 2, 4), std::nullopt);
+  EXPECT_EQ(protocol_with(1, kNewestProtocol, 6), std::nullopt) << "the first version names none";
   EXPECT_EQ(protocol_with(kNewestProtocol + 1, kNewestProtocol + 2), std::nullopt);
 }
 

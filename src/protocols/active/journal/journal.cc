@@ -83,12 +83,6 @@ bool Journal::has_cover_of(const Progress& seen) const {
   });
 }
 
-Progress Journal::covered() const {
-  Progress all;
-  for (const auto& [number, writes] : covers_) all.add(writes);
-  return all;
-}
-
 // ---- Windows.
 
 // Returns the first section of `writer` that goes beyond `position`, or end() if there is none.

@@ -67,7 +67,6 @@ class Journal {
 
   // Returns true if `seen` has a write that a section here covers, but lacks that section.
   bool has_cover_of(const Progress& seen) const;
-  Progress covered() const;  // all writes that the sections cover
 
   // The part of the journal that is relevant to the merge of its last section. Earlier sections are
   // treated as if they were at rest.

@@ -6,7 +6,7 @@
 
 namespace banyan::active {
 
-// Earlier versions know no Fold. To them it looks like a whole key, which they never split either.
+// Banyan 0.3.0 knows no Fold. To it one looks like a whole key, which it never splits either.
 std::string Cover::command() const {
   Packer out;
   out.number(has_whole_keys || has_folds ? 1 : 0);
