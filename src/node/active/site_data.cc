@@ -218,6 +218,8 @@ void SiteData::alone(const std::function<void()>& change) {
 
 bool SiteData::run(unsigned database, std::span<const Bytes> words) {
   if (database >= keyspace().database_count()) return false;
+  // The history of a key (key_history.h) keeps views of the journal for many turns.
+  for (const Bytes word : words) disk_.shelf()->check(word);
   session_.database = database;
   const resp::Output::Mark mark = replies_.mark();
   const bool has_run =

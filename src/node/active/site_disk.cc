@@ -1,5 +1,7 @@
 #include "node/active/site_disk.h"
 
+#include <cstdlib>
+
 #include "node/clients/worker.h"
 #include "node/storage/eviction.h"
 
@@ -23,6 +25,14 @@ std::size_t memory_for_journal(Node& node, const active::Shelf& shelf) {
 
 SiteDisk::SiteDisk(Node& node) : node_(node) {
   thread_.start("journal");
+  // An orderly shutdown would save a merge that is half done.
+  shelf_->on_damage([&node] {
+    node.logger().warning(
+        "The journal of this site is damaged: the disk of {} did not return what was written. The "
+        "server exits, so that no wrong data spread. Check the disk, and start the server again.",
+        node.settings().persistence.directory);
+    std::_Exit(1);
+  });
   shelf_->set_limit(memory_for_journal(node, *shelf_));
 }
 
@@ -53,12 +63,23 @@ void SiteDisk::end_move(active::Volume& volume, const Result<>& result) {
 }
 
 void SiteDisk::move_some(std::size_t other_bytes) {
+  shelf_->begin_round_of_checks();
   if (active::Volumes garbage = shelf_->take_garbage(); !garbage.empty())
     thread_.offload([garbage = std::move(garbage)]() mutable { garbage.clear(); }, [] {});
   if (is_moving_ || shelf_->excess(other_bytes) == 0 || !may_move()) return;
   std::shared_ptr<active::Volume> volume = shelf_->begin_move();
   if (volume == nullptr) return;
   is_moving_ = true;
+  thread_.offload([volume] { volume->compute_checksums(); },
+                  [this, volume] {
+                    const Worker::Inside inside(node_.main_worker());
+                    move(volume);
+                  });
+}
+
+// The checks begin first, because readers get the bytes of the file before end_move() is called.
+void SiteDisk::move(const std::shared_ptr<active::Volume>& volume) {
+  volume->checksums.enable();
   const auto result = std::make_shared<Result<>>();
   thread_.offload([result, move = move_of(volume)] { *result = move(); },
                   [this, result, volume] {
@@ -74,9 +95,13 @@ bool SiteDisk::is_behind(std::size_t other_bytes) const {
 }
 
 void SiteDisk::catch_up(std::size_t other_bytes) {
+  shelf_->begin_round_of_checks();
   while (is_behind(other_bytes))
-    if (const std::shared_ptr<active::Volume> volume = shelf_->begin_move())
+    if (const std::shared_ptr<active::Volume> volume = shelf_->begin_move()) {
+      volume->compute_checksums();
+      volume->checksums.enable();
       end_move(*volume, move_of(volume)());
+    }
   (void)shelf_->take_garbage();
 }
 

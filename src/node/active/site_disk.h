@@ -3,7 +3,8 @@
 //
 // Threads   The main worker's thread, inside the gate. A separate thread waits for the disk.
 // Failure   A failed move is logged, and retried some seconds later. In the meantime the journal
-//           grows in memory, until the site trims it.
+//           grows in memory, until the site trims it. If the disk returns other bytes than it was
+//           given, the process logs that and exits with status 1.
 #pragma once
 
 #include "node/storage/disk_thread.h"
@@ -17,7 +18,7 @@ class SiteDisk {
 
   const std::shared_ptr<active::Shelf>& shelf() const { return shelf_; }
   // In these calls, `other_bytes` is memory outside the shelf that counts towards the backlog.
-  void move_some(std::size_t other_bytes);
+  void move_some(std::size_t other_bytes);  // in each turn
   // Used while data are loaded. If the moves to disk are lagging, it blocks until they catch up.
   void catch_up(std::size_t other_bytes);
   // Returns true if the disk works but is lagging. Any work that can wait should then wait.
@@ -27,6 +28,7 @@ class SiteDisk {
  private:
   bool may_move() const;
   std::function<Result<>()> move_of(const std::shared_ptr<active::Volume>& volume) const;
+  void move(const std::shared_ptr<active::Volume>& volume);
   void end_move(active::Volume& volume, const Result<>& result);
 
   Node& node_;

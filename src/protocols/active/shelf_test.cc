@@ -58,6 +58,87 @@ TEST(Shelf, names_the_volumes_ahead_of_a_reader_once) {
   EXPECT_EQ(shelf.take_upcoming(), Volumes{held[9]});
 }
 
+TEST(ChecksumsDeathTest, check_only_the_blocks_that_are_read_and_each_once_in_a_round) {
+  constexpr std::size_t kBlock = Checksums::kBlockBytes;
+  const auto shared = std::make_shared<Checksums::Shared>();
+  std::string text(3 * kBlock + 10, '\0');
+  const Bytes all = text;
+  Checksums checksums(shared);
+  checksums.compute(all);
+  checksums.enable();
+  checksums.check(all.substr(0, 1));
+  text[0] = text[2 * kBlock] = text.back() = 1;
+  checksums.compute(all);
+  checksums.check(all.substr(0, 2 * kBlock));
+  checksums.check("other memory");
+  EXPECT_DEATH(checksums.check(all.substr(2 * kBlock - 1, 2)), "is_journal_intact");
+  EXPECT_DEATH(checksums.check(all.substr(3 * kBlock, 1)), "is_journal_intact");
+  ++shared->round;
+  EXPECT_DEATH(checksums.check(all.substr(100, 1)), "is_journal_intact");
+}
+
+// The second site has a journal on disk, with a write of several blocks in the middle.
+class DamagedJournalDeathTest : public testing::Test {
+ protected:
+  DamagedJournalDeathTest() {
+    for (int i = 0; i < 3000; ++i) {
+      if (i == 1000) number = journal.end();
+      (void)site.call(
+          {"SET", "k" + std::to_string(i), i == 1000 ? std::string(20'000, 'x') : "value"});
+    }
+  }
+  void damage(const void* byte) {
+    *const_cast<char*>(static_cast<const char*>(byte)) ^= 1;
+    journal.shelf().begin_round_of_checks();
+  }
+
+  static constexpr const char* kDamage = "is_journal_intact";
+  TestSites sites{2, true};
+  TestSite& site = sites[1];
+  const Journal& journal = site.site().journal();
+  Journal::Number number = 0;
+};
+
+TEST_F(DamagedJournalDeathTest, a_value_is_not_sent_saved_merged_or_traced) {
+  (void)site.site().index_some(SIZE_MAX);
+  const Bytes value = journal.at(number).bytes.substr(10'000, 100);
+  damage(value.data());
+  EXPECT_FALSE(journal.at(number).cover()) << "the value is not read for this";
+  EXPECT_DEATH(sites[0].take(site), kDamage);
+  EXPECT_DEATH(site.site().save(), kDamage);
+  EXPECT_DEATH(site.maintain(0), kDamage);
+  EXPECT_DEATH(journal.shelf().check(value), kDamage);
+  EXPECT_DEATH(Journal({}, std::make_shared<Shelf>()).append(journal.at(number)), kDamage);
+  (void)sites[0].call({"SET", "k1000", "concurrent"});
+  EXPECT_DEATH(site.take(sites[0]), kDamage);
+}
+
+TEST_F(DamagedJournalDeathTest, a_broken_command_does_not_pass_for_the_end_of_its_section) {
+  const Section section = journal.at(number);
+  damage(section.bytes.data());
+  EXPECT_DEATH(Writes(section).next(), kDamage);
+  EXPECT_DEATH(section.cover(), kDamage);
+}
+
+TEST_F(DamagedJournalDeathTest, a_header_is_not_used) {
+  damage(&journal.sections().header(number).time);
+  EXPECT_DEATH(journal.at(number), kDamage);
+}
+
+TEST_F(DamagedJournalDeathTest, the_index_is_not_used) {
+  Shelf& shelf = journal.shelf();
+  (void)site.site().index_some(SIZE_MAX);
+  const std::shared_ptr<Volume> index = shelf.begin_move();
+  ASSERT_NE(index, nullptr);
+  index->compute_checksums();
+  index->checksums.enable();
+  shelf.end_move(*index, true);
+  const Journal::Ref ref = journal.last_of(0, "k0");
+  EXPECT_EQ(journal.writes_from(ref, 0).next()->words[1], "k0");
+  damage(index->data());
+  EXPECT_DEATH(journal.number_of(ref), kDamage);
+}
+
 TEST(ShelvedQueue, behaves_like_a_deque) {
   Shelf shelf;
   Appender appender(shelf);

@@ -173,8 +173,12 @@ class TestSite final : public Data {
     site_->read(entry);
     for (Bytes rest = entry; !(rest = replica_->read(rest, kReplicaStepBytes)).empty();)
       ++replica_pauses;
-    while (const std::shared_ptr<Volume> volume = shelf_->begin_move())
+    while (const std::shared_ptr<Volume> volume = shelf_->begin_move()) {
+      volume->compute_checksums();
+      volume->checksums.enable();
       shelf_->end_move(*volume, true);
+    }
+    shelf_->begin_round_of_checks();
     (void)shelf_->take_garbage();
     CHECK(site_->last_own() == replica_->last_own());
   }

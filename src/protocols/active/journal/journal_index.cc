@@ -267,8 +267,9 @@ Dot Journal::dot_of(Ref ref) const {
 
 Writes Journal::writes_from(Ref ref, unsigned database) const {
   const Number number = number_of(ref);
-  return {sections_.bytes(number).substr(place(ref).offset), database,
-          sections_.header(number).from + place(ref).begin};
+  const SectionList::Header& section = sections_.header(number);
+  return {section.bytes().substr(place(ref).offset), database, section.from + place(ref).begin,
+          &sections_.begin_reading(number)};
 }
 
 bool Journal::has_many(Ref last, Number from) const {

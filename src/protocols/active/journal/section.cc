@@ -16,10 +16,14 @@ std::string Cover::command() const {
 }
 
 std::optional<Cover> Section::cover() const {
-  if (!bytes.starts_with("*2\r\n$4\r\nPING") || !bytes.substr(0, 40).contains("active:v"))
+  if (const Bytes head = checked(40);
+      !head.starts_with("*2\r\n$4\r\nPING") || !head.contains("active:v"))
     return std::nullopt;
   std::vector<Bytes> words;
-  (void)resp::RequestParser().parse(bytes, kAnyCommand, words);
+  resp::RequestParser parser;
+  const bool is_whole =
+      parser.parse(bytes, kAnyCommand, words) == resp::RequestParser::Outcome::command;
+  (void)checked(is_whole ? parser.consumed() : Bytes::npos);
   const std::optional<NoteView> note = read_note(words);
   Unpacker in(note && note->kind == Note::cover ? note->content : "");
   const bool has_whole_keys = in.number(1) != 0;
@@ -94,7 +98,7 @@ void Section::pack(Packer& out, bool with_bytes) const {
   out.number(previous);
   out.number(floor);
   out.number(database);
-  out.text(with_bytes ? bytes : Bytes());
+  out.text(with_bytes ? checked() : Bytes());
 }
 
 Section Section::unpack(Unpacker& in, const Section* before) {
@@ -175,6 +179,7 @@ const Write* Writes::next() {
     if (parser_.parse(rest_, kAnyCommand, write_.words) != resp::RequestParser::Outcome::command ||
         write_.words.empty())
       break;
+    if (checksums_ != nullptr) checksums_->check(rest_.substr(0, parser_.consumed()));
     rest_.remove_prefix(parser_.consumed());
     position_ += parser_.consumed();
     write_.name = short_name(write_.words[0]);
@@ -199,6 +204,7 @@ const Write* Writes::next() {
     write_.note.reset();
     begin = rest_.data();
   }
+  if (checksums_ != nullptr) checksums_->check(rest_);  // damage must not pass for the end
   rest_ = {};
   return nullptr;
 }

@@ -10,6 +10,7 @@
 
 #include <memory>
 
+#include "protocols/active/journal/checksums.h"
 #include "protocols/active/journal/notes.h"
 #include "protocols/active/journal/progress.h"
 #include "resp/request_parser.h"
@@ -46,7 +47,13 @@ struct Section {
   // The bytes still have writes to slots that the journal has forgotten. narrowed() and pack()
   // leave those out.
   bool has_lost_slots = false;
+  // Set for a section of a journal. Its bytes may lie on disk, and are checked only when they are
+  // needed, so read them through checked() or Writes.
+  const Checksums* checksums = nullptr;
 
+  Bytes checked(std::size_t size = Bytes::npos) const {
+    return checksums != nullptr ? checksums->check(bytes.substr(0, size)) : bytes.substr(0, size);
+  }
   Dot last() const { return {time, writer, to}; }
   Progress needed() const;  // all writes that must be merged before this section
   std::optional<Cover> cover() const;
@@ -139,8 +146,10 @@ void find_some_keys(const Section& section, SomeKeys& keys);
 // Iterates over the writes in some bytes of a section.
 class Writes {
  public:
-  explicit Writes(const Section& section) : Writes(section.bytes, section.database, section.from) {}
-  Writes(Bytes bytes, unsigned database, Position from) : rest_(bytes), position_(from) {
+  explicit Writes(const Section& section)
+      : Writes(section.bytes, section.database, section.from, section.checksums) {}
+  Writes(Bytes bytes, unsigned database, Position from, const Checksums* checksums = nullptr)
+      : rest_(bytes), position_(from), checksums_(checksums) {
     write_.database = database;
   }
 
@@ -151,6 +160,7 @@ class Writes {
  private:
   Bytes rest_;
   Position position_;
+  const Checksums* checksums_;
   resp::RequestParser parser_;
   Write write_;
 };

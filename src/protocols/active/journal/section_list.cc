@@ -9,26 +9,31 @@ const SectionList::Run& SectionList::run_of(Number number) const {
 const SectionList::View& SectionList::remember(std::uint64_t number, View view) const {
   constexpr std::size_t kViewsMax = 1024;
   if (views_.size() == kViewsMax) views_.clear();
+  const auto site = sites_->find(view.site);
+  view.site = site != sites_->end() ? *site : *sites_->emplace(view.site).first;
   return views_[number] = std::move(view);
 }
 
-const SectionList::View& SectionList::view_of(const Header& header) const {
+const SectionList::View& SectionList::view_of(const Header& header,
+                                              const Checksums& checksums) const {
   if (const auto found = views_.find(header.view_number); found != views_.end())
     return found->second;
-  Unpacker in(Bytes(header.view, header.view_size));
+  Unpacker in(checksums.check({header.view, header.view_size}));
   View view{.site = in.text(), .had = std::make_shared<Progress>(Progress::unpack(in))};
   CHECK(in.is_good());
   return remember(header.view_number, std::move(view));
 }
 
-Bytes SectionList::bytes(Number number) const {
-  run_of(number).volume->note_read();
-  return header(number).bytes();
+const Checksums& SectionList::begin_reading(Number number) const {
+  Volume& volume = *run_of(number).volume;
+  volume.note_read();
+  return volume.checksums;
 }
 
 Section SectionList::at(Number number) const {
   const Header& found = header(number);
-  View view = view_of(found);
+  const Checksums& checksums = begin_reading(number);
+  View view = view_of(found, checksums);
   const auto loss = losses_.upper_bound(number);
   if (loss != losses_.end()) {
     const Loss& lost = loss->second;
@@ -45,8 +50,9 @@ Section SectionList::at(Number number) const {
           .previous = found.previous,
           .floor = found.floor,
           .database = found.database,
-          .bytes = bytes(number),
-          .has_lost_slots = loss != losses_.end()};
+          .bytes = found.bytes(),
+          .has_lost_slots = loss != losses_.end(),
+          .checksums = &checksums};
 }
 
 std::size_t SectionList::section_bytes_on_disk() const {
@@ -61,7 +67,7 @@ void SectionList::push_back(const Section& section, Appender& appender) {
   bool shares = may_share_view_ && runs_.back().volume == appender.volume() &&
                 appender.has_room(section.bytes.size());
   if (shares) {
-    const View& view = view_of(added);
+    const View& view = view_of(added, appender.volume()->checksums);
     shares = view.site == section.site && (view.had == section.had || *view.had == *section.had);
   }
   Packer packed;
@@ -71,12 +77,12 @@ void SectionList::push_back(const Section& section, Appender& appender) {
   }
   char* const room = appender.allocate(packed.bytes.size() + section.bytes.size());
   char* const commands = std::ranges::copy(packed.bytes, room).out;
-  std::ranges::copy(section.bytes, commands);
+  std::ranges::copy(section.checked(), commands);
   if (!shares) {
     added.view = room;
     added.view_size = static_cast<std::uint32_t>(packed.bytes.size());
     added.view_number = ++views_made_;
-    (void)remember(views_made_, {Unpacker(Bytes(room, commands)).text(), section.had});
+    (void)remember(views_made_, {section.site, section.had});
   }
   const Dot begin{section.time, section.writer, 0};
   headers_.pushed() = {.writer = section.writer,

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <unordered_map>
 
 #include "protocols/active/journal/section.h"
@@ -42,7 +43,8 @@ class SectionList {
   bool empty() const { return headers_.empty(); }
   const Header& header(Number number) const { return headers_[number]; }
   bool is_on_disk(Number number) const { return headers_.bound_on_disk(number) != nullptr; }
-  Bytes bytes(Number number) const;
+  // Returns the checksums with which a reader must check the bytes of this section.
+  const Checksums& begin_reading(Number number) const;
   Section at(Number number) const;
   bool has_all_slots(Number number) const {
     return header(number).has_all_slots && !has_lost_slots(number);
@@ -88,7 +90,7 @@ class SectionList {
   };
 
   const Run& run_of(Number number) const;
-  const View& view_of(const Header& header) const;
+  const View& view_of(const Header& header, const Checksums& checksums) const;
   const View& remember(std::uint64_t number, View view) const;
   void remove_bytes(Run& run, std::size_t bytes);
 
@@ -99,6 +101,9 @@ class SectionList {
   Dot latest_;
   std::uint64_t views_made_ = 0, forgets_ = 0;
   bool may_share_view_ = false;  // the next section may share the view of the last one
+  // The names of all sites, so that Section::site is no view of the disk.
+  std::shared_ptr<std::set<std::string, std::less<>>> sites_ =
+      std::make_shared<std::set<std::string, std::less<>>>();
   // A cache of unpacked views, by number.
   mutable std::unordered_map<std::uint64_t, View> views_;
 };

@@ -22,7 +22,7 @@ std::size_t& Shelf::bytes_of_kind(const Volume& volume) {
 std::shared_ptr<Volume> Shelf::open_volume(std::size_t least) {
   sweep();
   const std::size_t total = heap_bytes_ + page_bytes_ + disk_bytes_;
-  auto volume = std::make_shared<Volume>();
+  auto volume = std::make_shared<Volume>(checks_);
   volume->capacity =
       std::max(std::clamp(total / 8, kVolumeBytesMin, kVolumeBytesMax), least + least / 16);
   if (make_pages_ != nullptr &&
@@ -30,13 +30,19 @@ std::shared_ptr<Volume> Shelf::open_volume(std::size_t least) {
     volume->pages = make_pages_(volume->capacity);
   if (volume->pages == nullptr)  // NOLINTNEXTLINE(modernize-avoid-c-arrays): its size varies
     volume->heap = std::make_unique_for_overwrite<char[]>(volume->capacity);
+  if (volume->pages != nullptr) by_address_[volume->data()] = volume.get();
   bytes_of_kind(*volume) += volume->capacity;
   return volumes_.emplace_back(std::move(volume));
 }
 
+void Shelf::check(Bytes view) const {
+  if (const auto found = by_address_.lower_bound(view.data()); found != by_address_.end())
+    found->second->checksums.check(view);
+}
+
 // A quarter of the limit is left for what is written while the disk catches up.
 std::size_t Shelf::excess(std::size_t other_bytes) const {
-  const std::size_t bytes = heap_bytes_ + page_bytes_ + other_bytes;
+  const std::size_t bytes = heap_bytes() + page_bytes_ + other_bytes;
   return std::min(movable_bytes_, bytes - std::min(bytes, limit_ / 4 * 3));
 }
 
@@ -64,6 +70,7 @@ void Shelf::sweep() {
     bytes_of_kind(*volume) -= volume->capacity;
     if (volume->pages == nullptr) return true;
     if (!volume->is_on_disk()) movable_bytes_ -= volume->capacity;
+    by_address_.erase(volume->data());
     garbage_.push_back(volume);
     return true;
   });

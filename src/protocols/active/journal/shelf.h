@@ -2,7 +2,8 @@
 //
 // A moved volume is a mapping of a file, so the merge need not know where a section lies. The files
 // have no names and end with the process, since snapshots and the append-only file store the
-// journal anyway. As with any mapped file, a read error of the disk ends the process.
+// journal anyway. Whoever reads a volume checks those bytes (checksums.h). Damage ends the process,
+// as a read error of the disk does.
 //
 // How it works An Appender fills one volume after another. The first volumes come from the heap, so
 //              a short journal costs no system calls. Further ones are Pages (base/pages.h), which
@@ -13,21 +14,26 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "base/pages.h"
+#include "protocols/active/journal/checksums.h"
 
 namespace banyan::active {
 
 struct Volume {
   enum class State : std::uint8_t { open, full, moving, on_disk };
 
+  explicit Volume(std::shared_ptr<const Checksums::Shared> shared) : checksums(std::move(shared)) {}
   char* data() const { return pages != nullptr ? pages->data() : heap.get(); }
   bool is_on_disk() const { return state == State::on_disk; }
   void note_read() { rounds_left = 3; }
+  void compute_checksums() { checksums.compute({data(), used}); }
 
+  Checksums checksums;
   std::unique_ptr<char[]> heap{};  // NOLINT(modernize-avoid-c-arrays): its size varies
   std::unique_ptr<Pages> pages{};
   std::size_t capacity = 0, used = 0;
@@ -47,7 +53,12 @@ class Shelf {
   void set_limit(std::size_t bytes) { limit_ = bytes; }
   std::size_t limit() const { return limit_; }
 
-  std::size_t heap_bytes() const { return heap_bytes_; }
+  void on_damage(std::function<void()> end) { checks_->on_damage = std::move(end); }
+  void begin_round_of_checks() { ++checks_->round; }
+  // Checks a view that was kept beyond its round. It may also be one of any other memory.
+  void check(Bytes view) const;
+
+  std::size_t heap_bytes() const { return heap_bytes_ + Checksums::memory_for(disk_bytes_); }
   // Counts only the pages that are still in memory.
   std::size_t page_bytes() const { return page_bytes_; }
   std::size_t disk_bytes() const { return disk_bytes_; }
@@ -55,8 +66,8 @@ class Shelf {
   // Returns how many bytes should be moved. `other_bytes` is other memory that counts towards the
   // limit.
   std::size_t excess(std::size_t other_bytes) const;
-  // Returns the oldest volume that can be moved, or null. The caller moves it, and then calls
-  // end_move().
+  // Returns the oldest volume that can be moved, or null. The caller computes and enables its
+  // checksums, moves it, and then calls end_move().
   std::shared_ptr<Volume> begin_move();
   void end_move(Volume& volume, bool has_moved);
 
@@ -77,7 +88,9 @@ class Shelf {
 
   MakePages make_pages_ = nullptr;
   std::size_t limit_ = SIZE_MAX;
-  std::list<std::shared_ptr<Volume>> volumes_;  // the oldest first
+  std::list<std::shared_ptr<Volume>> volumes_;                       // the oldest first
+  std::map<const char*, const Volume*, std::greater<>> by_address_;  // those with Pages
+  const std::shared_ptr<Checksums::Shared> checks_ = std::make_shared<Checksums::Shared>();
   Volumes garbage_;
   std::size_t heap_bytes_ = 0, page_bytes_ = 0, disk_bytes_ = 0;
   std::size_t movable_bytes_ = 0;  // the part of page_bytes_ that can be moved

@@ -36,7 +36,9 @@ class ShelvedQueue {
     if (number >= open_from_) return open_[number - open_from_];
     const Chunk& chunk = chunk_of(number);
     chunk.volume->note_read();
-    return chunk.items[(number - chunked_) % kChunkItems];
+    const Item& item = chunk.items[(number - chunked_) % kChunkItems];
+    chunk.volume->checksums.check({reinterpret_cast<const char*>(&item), sizeof(Item)});
+    return item;
   }
   // Returns null unless that item is on disk. Otherwise it returns the last item of its chunk,
   // without reading the disk.
