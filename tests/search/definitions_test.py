@@ -1,6 +1,8 @@
 """The definitions of indexes in backups, on active sites, and in what Redis and Valkey write."""
 import struct
+import time
 
+from active.active_topology_test import name_peer
 from backup.ledger import url
 from backup.log_test import QUICK
 from lib import peers
@@ -9,7 +11,7 @@ from lib.cluster import make_cluster
 from lib.nodes import Node, Nodes
 from lib.resp import encode
 from lib.search import CREATE, fill, found, index_info, item, wait_built
-from lib.sites import Sites
+from lib.sites import Sites, is_at_rest
 from lib.wait import wait_until
 from relay.shards_test import PATIENT
 from replication.foreign_json_test import follow
@@ -86,6 +88,97 @@ def test_sites_agree_on_definitions_and_find_merged_keys(nodes: Nodes):
         fra.call("FT.DROPINDEX", "items")
         sites.wait_equal()
         assert len(ams.call("FT._LIST")) == 1
+
+
+def fields_of(node: Node, index: str = "items") -> list[tuple[str, str]]:
+    return [(field[3].decode(), field[5]) for field in index_info(node, index)["attributes"]]
+
+
+def change_in_turn(*changes: tuple[Node, str]) -> None:
+    """Makes each change in a later millisecond than the one before."""
+    for node, command in changes:
+        node.call(*command.split())
+        done = time.time()
+        wait_until(lambda: time.time() > done + 0.005, "the clock advances")
+
+
+def lost_definitions(sites: Sites) -> set[tuple[bytes, bytes]]:
+    return {(line[2], line[3]) for node in sites.nodes
+            for line in node.call("ACTIVE", "CONFLICTS", 100)}
+
+
+def change_during_a_cut(nodes: Nodes, **settings) -> None:
+    sites = Sites(nodes, ("ams", "fra", "rom"), appendonly="yes", **settings)
+    ams, fra, rom = sites.nodes
+    for name in ("items", "dropped", "revived"):
+        ams.call("FT.CREATE", name, "PREFIX", 1, "item:", "SCHEMA", "kind", "TAG")
+    ams.call("HSET", "item:1", "kind", "k", "width", 1, "depth", 2, "size", 3)
+    sites.wait_equal()
+    sites.cut()
+    change_in_turn((fra, "FT.ALTER items SCHEMA ADD width NUMERIC size TAG"),
+                   (rom, "FT.ALTER items SCHEMA ADD size NUMERIC"),
+                   (ams, "FT.ALTER items SCHEMA ADD depth NUMERIC"),
+                   (ams, "FT.ALTER dropped SCHEMA ADD late TAG"),
+                   (rom, "FT.ALIASADD alias dropped"),
+                   (fra, "FT.DROPINDEX dropped"),
+                   (fra, "FT.DROPINDEX revived"),
+                   (rom, "FT.ALTER revived SCHEMA ADD late TAG"),
+                   (rom, "FT.CREATE twice PREFIX 1 first: SCHEMA a TAG"),
+                   (ams, "FT.CREATE twice PREFIX 1 second: SCHEMA b TAG"))
+    for node in sites.nodes if settings else ():
+        for _ in range(3):
+            node.call("SET", "filler", "x" * 40_000)
+        wait_until(lambda: "a full copy will be needed" in node.log(), "it overflows", 30)
+    sites.mend()
+    sites.wait_equal()
+    assert lost_definitions(sites) >= {(b"items", b"size"), (b"alias", b""), (b"twice", b"")}
+    assert b"dropped" in {name for name, _ in lost_definitions(sites)}
+    assert (b"items", b"width") not in lost_definitions(sites)
+    rom.stop()
+    rom.start()
+    sites.wait_equal()
+    for node in sites.nodes:
+        assert node.call("FT._CATALOG") == ams.call("FT._CATALOG")
+        assert len(node.call("FT._LIST")) == 3
+        assert fields_of(node) == [("kind", "TAG"), ("width", "NUMERIC"), ("size", "NUMERIC"),
+                                   ("depth", "NUMERIC")]
+        assert fields_of(node, "revived") == [("kind", "TAG"), ("late", "TAG")]
+        assert fields_of(node, "twice") == [("b", "TAG")]
+        assert node.call("FT.SEARCH", "items", "@width:[1 1] @depth:[2 2] @size:[3 3]")[0] == 1
+
+
+def test_the_later_definition_wins_and_added_fields_are_united(nodes: Nodes):
+    change_during_a_cut(nodes)
+
+
+def test_definitions_merge_in_full_copies_too(nodes: Nodes):
+    change_during_a_cut(nodes, active_backlog_size="16kb", active_backlog_disk_size=0)
+
+
+def test_all_shards_of_two_sites_unite_the_fields(nodes: Nodes):
+    ams, _ = make_cluster(nodes, 3, 0, active_site="ams", active_peer=["fra", "-", "0"], **PATIENT)
+    fra, _ = make_cluster(nodes, 2, 0, active_site="fra", active_peer=["ams", "-", "0"], **PATIENT)
+    for site in (ams, fra):
+        site[0].call("FT.CREATE", "items", "SCHEMA", "kind", "TAG")
+    change_in_turn((ams[1], "FT.ALTER items SCHEMA ADD width NUMERIC size TAG"),
+                   (fra[1], "FT.ALTER items SCHEMA ADD size NUMERIC"))
+    name_peer(ams, "fra", fra[0])
+    name_peer(fra, "ams", ams[0])
+    wait_until(lambda: all(is_at_rest(node) for node in ams + fra)
+               and len({node.call("FT._CATALOG") for node in ams + fra}) == 1,
+               "all shards have one catalog", 60)
+    assert sorted(fields_of(fra[0])) == [("kind", "TAG"), ("size", "NUMERIC"), ("width", "NUMERIC")]
+    assert any(line[3] == b"size" for node in ams for line in node.call("ACTIVE", "CONFLICTS"))
+
+
+def test_definitions_that_follow_each_other_are_no_conflict(nodes: Nodes):
+    sites = Sites(nodes)
+    for number, command in enumerate(2 * ["FT.CREATE i SCHEMA a TAG", "FT.ALTER i SCHEMA ADD b TAG",
+                                          "FT.ALIASADD j i", "FT.ALTER j SCHEMA ADD c TAG",
+                                          "FT.DROPINDEX i"]):
+        sites.nodes[number % 2].call(*command.split())
+        sites.wait_equal()
+    assert lost_definitions(sites) == set()
 
 
 def test_the_stream_of_redis_defines_indexes(nodes: Nodes):

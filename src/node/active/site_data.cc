@@ -7,6 +7,7 @@
 #include "node/clients/worker.h"
 #include "resp/by_server.h"
 #include "resp/value.h"
+#include "search/schema/losses.h"
 
 namespace banyan::node {
 
@@ -213,6 +214,10 @@ void SiteData::alone(const std::function<void()>& change) {
   node_.main_worker().dispatcher().apply_together([&] {
     read();
     run_and_measure(change);
+    active::Block out(*this);
+    for (const auto& [database, catalog] : std::exchange(unions_, {}))
+      out.run(database, {"FT._MERGE", catalog});
+    out.commit();
   });
 }
 
@@ -220,6 +225,7 @@ bool SiteData::run(unsigned database, std::span<const Bytes> words) {
   if (database >= keyspace().database_count()) return false;
   // The history of a key (key_history.h) keeps views of the journal for many turns.
   for (const Bytes word : words) disk_.shelf()->check(word);
+  if (words[0] == "FT._MERGE" && words.size() > 1) before_catalog(database, words[1]);
   session_.database = database;
   const resp::Output::Mark mark = replies_.mark();
   const bool has_run =
@@ -228,6 +234,17 @@ bool SiteData::run(unsigned database, std::span<const Bytes> words) {
   ++merged_;
   if (resp::is_by_server(words[0])) ++merged_removals_;
   return has_run;
+}
+
+void SiteData::before_catalog(unsigned database, Bytes encoded) {
+  using Kind = active::Conflict::Kind;
+  const search::Catalog arriving = search::Catalog::decode(encoded).value_or(search::Catalog());
+  const search::Catalog& held = node_.search().catalog_of(database);
+  for (const search::Loss& loss : search::losses_in_merge(held, arriving))
+    on_conflict({loss.is_certain ? Kind::value : Kind::uncertain, database, loss.name, loss.field,
+                 loss.text.substr(0, active::Conflict::kLostBytesMax)});
+  if (const search::Catalog unions = arriving.unions_with(held); !unions.is_empty())
+    unions_.emplace_back(database, unions.encode(true));
 }
 
 bool SiteData::write(unsigned database, std::span<const Bytes> words, std::string& logged) {

@@ -43,7 +43,9 @@ std::vector<std::unique_ptr<Index>> Indexes::merge(const Catalog& change, const 
       continue;
     }
     index = std::make_unique<Index>(entry.definition, keyspace_.secret());
-    if (!wanted->skips_scan || !how.may_skip_scan) index->scan = {.allows_queries = allows_queries};
+    // FT.ALTER always scans.
+    if (!wanted->skips_scan || !how.may_skip_scan || entry.alterations != nullptr)
+      index->scan = {.allows_queries = allows_queries};
     index->for_each_graph([&, &its_name = name](const Field& field, vectors::Graph& graph) {
       if (const auto saved = how.graphs ? how.graphs->find(its_name, field.name) : nullptr)
         graph.begin_loading(saved);

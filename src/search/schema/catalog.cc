@@ -8,14 +8,47 @@
 namespace banyan::search {
 namespace {
 
+void set_alterations(Catalog::Entry& entry, Alterations alterations) {
+  entry.alterations = std::make_shared<const Alterations>(std::move(alterations));
+  entry.definition = {entry.alterations, &entry.alterations->definition()};
+}
+
+Catalog::Entry with_words(Catalog::Entry entry) {
+  const auto add = [&](const Words& words) {
+    for (const std::string& word : words) pack_text(entry.packed_words, word);
+  };
+  entry.packed_words.clear();
+  if (entry.target) add({"ALIAS", *entry.target});
+  if (entry.definition != nullptr) add({"INDEX"});
+  if (entry.alterations != nullptr) add(entry.alterations->words());
+  if (entry.definition != nullptr) add(entry.definition->words());
+  return entry;
+}
+
+Catalog::Entry merge_entries(const Catalog::Entry& one, const Catalog::Entry& other) {
+  if (other.is_later_than(one)) return merge_entries(other, one);
+  if (one.alterations == nullptr || !one.is_later_than(other)) return one;
+  Alterations united = *one.alterations;
+  united.absorb(other.alterations.get(), other.version);
+  Catalog::Entry merged = one;
+  set_alterations(merged, std::move(united));
+  merged = with_words(std::move(merged));
+  return merged.is_later_than(one) ? merged : one;
+}
+
 Result<> read_entry_words(Catalog::Entry& entry) {
   std::vector<Bytes> words;
   Unpacker in(entry.packed_words);
   while (!in.is_at_end()) words.push_back(in.text());
   Arguments arguments(words);
   if (arguments.take("INDEX")) {
-    TRY(Definition definition, parse_definition(arguments, true));
-    entry.definition = std::make_shared<const Definition>(std::move(definition));
+    if (Arguments(arguments).take("SCORE_FIELD")) {
+      TRY(Alterations alterations, Alterations::parse(arguments, entry.version));
+      set_alterations(entry, std::move(alterations));
+    } else {
+      TRY(Definition definition, parse_definition(arguments, true));
+      entry.definition = std::make_shared<const Definition>(std::move(definition));
+    }
   } else if (arguments.take("ALIAS")) {
     TRY(entry.target, arguments.text());
   }
@@ -33,19 +66,29 @@ Result<Catalog> Catalog::decode(Bytes bytes) {
     Entry entry{.version = in.number(INT64_MAX), .packed_words = std::string(in.text())};
     if (!in.is_good()) return fail("the catalog of indexes is damaged");
     TRY_DO(read_entry_words(entry));
-    catalog.entries_.emplace(name, std::move(entry));
+    if (const auto [first, is_new] = catalog.entries_.emplace(name, entry); !is_new)
+      first->second.replaced = std::make_shared<const Entry>(std::move(entry));
   }
   return catalog;
 }
 
-std::string Catalog::encode() const {
+std::string Catalog::encode(bool with_replaced) const {
   std::string out(resp::kCatalogMark);
-  for (const auto& [name, entry] : entries_) {
+  const auto add = [&](Bytes name, const Entry& entry) {
     pack_text(out, name);
     pack_number(out, entry.version);
     pack_text(out, entry.packed_words);
+  };
+  for (const auto& [name, entry] : entries_) {
+    add(name, entry);
+    if (with_replaced && entry.replaced != nullptr) add(name, *entry.replaced);
   }
   return out;
+}
+
+const Catalog::Entry* Catalog::find(Bytes name) const {
+  const auto found = entries_.find(name);
+  return found != entries_.end() ? &found->second : nullptr;
 }
 
 const Catalog::Named* Catalog::find_index(Bytes name) const {
@@ -62,11 +105,17 @@ Catalog Catalog::about(Bytes name) const {
 
 Catalog Catalog::later_than(const Catalog& other) const {
   Catalog later;
-  for (const auto& [name, entry] : entries_)
-    if (const auto theirs = other.entries_.find(name);
-        theirs == other.entries_.end() || entry.is_later_than(theirs->second))
-      later.entries_.emplace(name, entry);
+  for (const auto& [name, entry] : entries_) {
+    const Entry* const theirs = other.find(name);
+    Entry merged = theirs != nullptr ? merge_entries(*theirs, entry) : entry;
+    if (theirs == nullptr || merged.is_later_than(*theirs))
+      later.entries_.emplace(name, std::move(merged));
+  }
   return later;
+}
+
+Catalog Catalog::unions_with(const Catalog& other) const {
+  return later_than(other).later_than(*this);
 }
 
 void Catalog::merge(const Catalog& other) {
@@ -82,28 +131,45 @@ void Catalog::forget_old_drops() {
   for (std::size_t i = kDroppedNamesMax; i < dropped.size(); ++i) entries_.erase(dropped[i].second);
 }
 
-void Catalog::put(const Catalog& base, Bytes name, Entry entry, const Words& words) {
-  if (const auto before = base.entries_.find(name); before != base.entries_.end())
-    entry.version = std::max(entry.version, before->second.version + 1);
-  entry.version = std::min<std::uint64_t>(entry.version, INT64_MAX);
-  for (const std::string& word : words) pack_text(entry.packed_words, word);
-  entries_[std::string(name)] = std::move(entry);
+std::uint64_t Catalog::next_version(Bytes name, UnixMs now) const {
+  const Entry* const before = find(name);
+  return std::min<std::uint64_t>(
+      std::max(static_cast<std::uint64_t>(now), before != nullptr ? before->version + 1 : 0),
+      INT64_MAX);
 }
 
 void Catalog::define(const Catalog& base, Bytes name, Definition definition, UnixMs now) {
-  Words words = definition.words();
-  words.insert(words.begin(), "INDEX");
-  put(base, name,
-      {.version = static_cast<std::uint64_t>(now),
-       .definition = std::make_shared<const Definition>(std::move(definition))},
-      words);
+  entries_[std::string(name)] =
+      with_words({.version = base.next_version(name, now),
+                  .definition = std::make_shared<const Definition>(std::move(definition))});
+}
+
+void Catalog::alter(const Catalog& base, Bytes name, const Definition& altered, UnixMs now) {
+  const Entry& before = *base.find(name);
+  Alterations alterations = before.alterations != nullptr
+                                ? *before.alterations
+                                : Alterations(*before.definition, before.version);
+  Entry entry{.version = base.next_version(name, now)};
+  alterations.alter(altered, entry.version);
+  set_alterations(entry, std::move(alterations));
+  entries_[std::string(name)] = with_words(std::move(entry));
 }
 
 void Catalog::point(const Catalog& base, Bytes alias, Bytes index, UnixMs now) {
-  put(base, alias, {.version = static_cast<std::uint64_t>(now), .target = std::string(index)},
-      {"ALIAS", std::string(index)});
+  entries_[std::string(alias)] =
+      with_words({.version = base.next_version(alias, now), .target = std::string(index)});
 }
 
-void Catalog::drop(const Catalog& base, Bytes name) { put(base, name, {}, {}); }
+void Catalog::drop(const Catalog& base, Bytes name, UnixMs now) {
+  entries_[std::string(name)] = {.version = base.next_version(name, now)};
+}
+
+void Catalog::set_replaced(const Catalog& base) {
+  for (auto& [name, entry] : entries_) {
+    Entry before = base.find(name) != nullptr ? *base.find(name) : Entry();
+    before.replaced = nullptr;
+    entry.replaced = std::make_shared<const Entry>(std::move(before));
+  }
+}
 
 }  // namespace banyan::search

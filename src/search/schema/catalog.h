@@ -1,13 +1,15 @@
 // Catalog: the indexes and aliases of one database, in a form that any two copies can merge.
 //
-// How it works  Each name has a version, and of two entries the one with the higher version wins.
-//               A name that was dropped keeps an entry without content, so that a server which has
-//               missed the drop cannot bring the index back. Shards, replicas and active sites thus
-//               agree once they have seen the same entries, in whatever order.
+// How it works  Each name has a version, which is the time of its last change, and of two entries
+//               the one with the higher version wins. Only concurrent FT.ALTERs are united
+//               (alterations.h). A name that was dropped keeps an entry without content, so that a
+//               server which has missed the drop cannot bring the index back. Shards, replicas and
+//               active sites thus agree once they have seen the same entries, in whatever order.
 // Vocabulary    A *change* is a catalog that has only the entries which a command has altered.
+// Invariants    A union of two entries is later than both, unless it equals one of them.
 // Layout        resp::kCatalogMark, and then for each entry its name, its version and its words
 //               (base/packing.h). The words are none, ALIAS and a name, or INDEX and the arguments
-//               of FT.CREATE.
+//               of FT.CREATE. A second entry with the same name is the one that the first replaced.
 // Threads       None; a value. Definitions are shared and never change.
 #pragma once
 
@@ -15,7 +17,7 @@
 #include <memory>
 
 #include "base/time.h"
-#include "search/schema/definition.h"
+#include "search/schema/alterations.h"
 
 namespace banyan::search {
 
@@ -30,6 +32,9 @@ class Catalog {
     std::shared_ptr<const Definition> definition = {};  // null unless it is an index
     std::optional<std::string> target = {};             // of an alias
     std::string packed_words = {};
+    std::shared_ptr<const Alterations> alterations = {};  // null unless FT.ALTER made the entry
+    // What its author held, or null if that is unknown. It has no effect on merges (losses.h).
+    std::shared_ptr<const Entry> replaced = {};
 
     bool is_dropped() const { return definition == nullptr && !target; }
     bool is_later_than(const Entry& other) const {
@@ -40,26 +45,32 @@ class Catalog {
   using Named = Entries::value_type;
 
   static Result<Catalog> decode(Bytes bytes);
-  std::string encode() const;
+  std::string encode(bool with_replaced = false) const;
 
   const Entries& entries() const { return entries_; }
   bool is_empty() const { return entries_.empty(); }
+  const Entry* find(Bytes name) const;  // null if the name has none
   // Returns the index with this name or alias, or null.
   const Named* find_index(Bytes name) const;
   // Returns only the entries that find_index() would look at.
   Catalog about(Bytes name) const;
-  // Returns the entries that `other` lacks, or has in an earlier version.
+  // Returns the entries that `other` would get if it merged this catalog.
   Catalog later_than(const Catalog& other) const;
+  // Returns those of them that neither catalog has.
+  Catalog unions_with(const Catalog& other) const;
 
   void merge(const Catalog& other);
-  // These add an entry that replaces the one in `base`. A new index or alias gets at least the time
-  // as its version, so that it also replaces the entries of servers that `base` does not know.
+  // These add an entry that replaces the one in `base`. Its version is at least the time, so that
+  // it also replaces the earlier entries of servers that `base` does not know.
   void define(const Catalog& base, Bytes name, Definition definition, UnixMs now);
+  void alter(const Catalog& base, Bytes name, const Definition& altered, UnixMs now);
   void point(const Catalog& base, Bytes alias, Bytes index, UnixMs now);
-  void drop(const Catalog& base, Bytes name);
+  void drop(const Catalog& base, Bytes name, UnixMs now);
+  // Records that the entries replace those of `base`.
+  void set_replaced(const Catalog& base);
 
  private:
-  void put(const Catalog& base, Bytes name, Entry entry, const Words& words);
+  std::uint64_t next_version(Bytes name, UnixMs now) const;
   void forget_old_drops();
 
   Entries entries_;

@@ -38,8 +38,8 @@ class ChangePlanner {
   }
   const Catalog::Entry& present() const {
     static const Catalog::Entry none;
-    const auto found = catalog_.entries().find(name_);
-    return found == catalog_.entries().end() ? none : found->second;
+    const Catalog::Entry* const found = catalog_.find(name_);
+    return found != nullptr ? *found : none;
   }
   Result<> check_room() const {
     const auto is_used = [](const Catalog::Named& each) { return !each.second.is_dropped(); };
@@ -66,9 +66,11 @@ class ChangePlanner {
   }
 
   Result<> create() {
-    if (!present().is_dropped()) return conflict(fail_as_redis("Index already exists"));
+    if (catalog_.find_index(name_) != nullptr)
+      return conflict(fail_as_redis("Index already exists"));
     TRY_DO(check_room());
     TRY(Definition definition, parse_definition(arguments_, is_replayed_));
+    drop_aliases_of(name_);  // another site may have added them while the index was dropped here
     change_.entries.define(catalog_, name_, std::move(definition), now_);
     return {};
   }
@@ -87,7 +89,7 @@ class ChangePlanner {
     }
     if (definition.fields.size() > kFieldsMax)
       return fail(fmt::format("an index may have at most {} fields", kFieldsMax));
-    change_.entries.define(catalog_, index.first, std::move(definition), 0);
+    change_.entries.alter(catalog_, index.first, definition, now_);
     return {};
   }
 
@@ -99,10 +101,14 @@ class ChangePlanner {
       purges = *option == "DD" || (purges && option->empty());
     if (!arguments_.is_at_end()) return arguments_.unknown();
     if (purges) change_.purged = index.first;
-    change_.entries.drop(catalog_, index.first);
-    for (const auto& [name, entry] : catalog_.entries())
-      if (entry.target == index.first) change_.entries.drop(catalog_, name);
+    change_.entries.drop(catalog_, index.first, now_);
+    drop_aliases_of(index.first);
     return {};
+  }
+
+  void drop_aliases_of(Bytes index) {
+    for (const auto& [name, entry] : catalog_.entries())
+      if (entry.target == index) change_.entries.drop(catalog_, name, now_);
   }
 
   Result<> point_alias() {
@@ -112,7 +118,7 @@ class ChangePlanner {
       return conflict(fail_as_redis("Unknown index name (or name is an alias itself)"));
     if (present().definition != nullptr)
       return conflict(fail_as_redis("Alias conflicts with an existing index name"));
-    if (present().target && command_ == "ft.aliasadd")
+    if (catalog_.find_index(name_) != nullptr && command_ == "ft.aliasadd")
       return conflict(fail_as_redis("Alias already exists"));
     if (!present().target) TRY_DO(check_room());
     change_.entries.point(catalog_, name_, target, now_);
@@ -121,7 +127,7 @@ class ChangePlanner {
 
   Result<> delete_alias() {
     if (!present().target) return conflict(fail_as_redis("Alias does not exist"));
-    change_.entries.drop(catalog_, name_);
+    change_.entries.drop(catalog_, name_, now_);
     return {};
   }
 

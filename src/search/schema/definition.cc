@@ -50,21 +50,6 @@ Result<bool> parse_field_option(Field& field, Arguments& arguments) {
   return true;
 }
 
-Result<Field> parse_field(const Definition& definition, Arguments& arguments) {
-  Field field;
-  TRY(field.path, arguments.text());
-  TRY(field.name, arguments.take("AS") ? arguments.text() : Bytes(field.path));
-  TRY(field.type, parse_field_type(arguments, field.name));
-  if (field.type == FieldType::tag && !definition.is_json) field.separator = ',';
-  if (field.type == FieldType::vector) {
-    TRY(field.vector, parse_vector_options(arguments));
-  }
-  for (bool has_more = true; has_more;) {
-    TRY(has_more, parse_field_option(field, arguments));
-  }
-  return field;
-}
-
 Result<Words> parse_word_list(Arguments& arguments) {
   TRY(const std::span<const Bytes> words, arguments.list());
   if (words.size() > kListedWordsMax)
@@ -141,8 +126,17 @@ bool Definition::extends(const Definition& earlier) const {
   return shortened == earlier;
 }
 
-// Each path is followed by AS, so that no name of a field can be mistaken for an option.
-Words Definition::words() const {
+// The path is followed by AS, so that no name of a field can be mistaken for an option.
+Words Field::words() const {
+  Words out{path, "AS", name, std::string(name_of(type))};
+  if (type == FieldType::text) out.insert(out.end(), {"WEIGHT", format_double(weight)});
+  if (type == FieldType::tag) out.insert(out.end(), {"SEPARATOR", {separator}});
+  if (type == FieldType::vector) std::ranges::move(vector.words(), std::back_inserter(out));
+  for (const Bytes flag : flags()) out.emplace_back(flag);
+  return out;
+}
+
+Words Definition::option_words() const {
   Words out{"ON", is_json ? "JSON" : "HASH", "LANGUAGE", language, "SCORE", format_double(score)};
   const auto add_list = [&](const char* option, const Words& list) {
     out.insert(out.end(), {option, std::to_string(list.size())});
@@ -154,16 +148,13 @@ Words Definition::words() const {
   if (!language_field.empty()) out.insert(out.end(), {"LANGUAGE_FIELD", language_field});
   if (!score_field.empty()) out.insert(out.end(), {"SCORE_FIELD", score_field});
   if (skips_scan) out.emplace_back("SKIPINITIALSCAN");
+  return out;
+}
+
+Words Definition::words() const {
+  Words out = option_words();
   out.emplace_back("SCHEMA");
-  for (const Field& field : fields) {
-    out.insert(out.end(), {field.path, "AS", field.name, std::string(name_of(field.type))});
-    if (field.type == FieldType::text)
-      out.insert(out.end(), {"WEIGHT", format_double(field.weight)});
-    if (field.type == FieldType::tag) out.insert(out.end(), {"SEPARATOR", {field.separator}});
-    if (field.type == FieldType::vector)
-      std::ranges::move(field.vector.words(), std::back_inserter(out));
-    for (const Bytes flag : field.flags()) out.emplace_back(flag);
-  }
+  for (const Field& field : fields) std::ranges::move(field.words(), std::back_inserter(out));
   return out;
 }
 
@@ -176,6 +167,21 @@ Result<Definition> parse_definition(Arguments& arguments, bool is_replayed) {
   if (definition.prefixes.empty()) definition.prefixes.emplace_back();
   TRY_DO(add_fields(definition, arguments));
   return definition;
+}
+
+Result<Field> parse_field(const Definition& definition, Arguments& arguments) {
+  Field field;
+  TRY(field.path, arguments.text());
+  TRY(field.name, arguments.take("AS") ? arguments.text() : Bytes(field.path));
+  TRY(field.type, parse_field_type(arguments, field.name));
+  if (field.type == FieldType::tag && !definition.is_json) field.separator = ',';
+  if (field.type == FieldType::vector) {
+    TRY(field.vector, parse_vector_options(arguments));
+  }
+  for (bool has_more = true; has_more;) {
+    TRY(has_more, parse_field_option(field, arguments));
+  }
+  return field;
 }
 
 Result<> add_fields(Definition& definition, Arguments& arguments) {

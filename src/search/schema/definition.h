@@ -31,6 +31,7 @@ struct Field {
   bool has_graph() const { return type == FieldType::vector && !vector.is_flat(); }
   // Returns the options that have no argument.
   std::vector<Bytes> flags() const;
+  Words words() const;
   bool operator==(const Field&) const = default;
 };
 
@@ -51,12 +52,17 @@ struct Definition {
   bool covers(Bytes key) const;
   // Returns whether this definition equals `earlier`, apart from further fields.
   bool extends(const Definition& earlier) const;
+  bool has_options_of(const Definition& other) const {
+    return option_words() == other.option_words();
+  }
+  Words option_words() const;  // those before SCHEMA
   Words words() const;
   bool operator==(const Definition&) const = default;
 };
 
 // Reads the arguments of FT.CREATE that follow the name.
 Result<Definition> parse_definition(Arguments& arguments, bool is_replayed);
+Result<Field> parse_field(const Definition& definition, Arguments& arguments);
 // Reads fields up to the end of the arguments.
 Result<> add_fields(Definition& definition, Arguments& arguments);
 // Returns the name in lower case, or an error if there is no stemmer for it.

@@ -50,6 +50,7 @@ Result<search::Change> plan_for(commands::Call& call, const search::Catalog& cat
   TRY(search::Change change, search::plan_change(catalog, call.words, call.now()));
   if (!change.entries.is_empty()) TRY_DO(check_versions_of_sites(node_of(call)));
   TRY_DO(search::check_change(permit_of(call), catalog, change));
+  if (call.db.context().site != nullptr) change.entries.set_replaced(catalog);
   return change;
 }
 
@@ -74,8 +75,8 @@ Result<> change_definitions(commands::Call& call) {
   how.may_skip_scan = !how.new_names.empty() || call.session.kind != commands::SessionKind::normal;
   node.search().merge(call.db.number(), change.entries, how);
   // Other sites take only real commands from the log, and all of them are Banyan.
-  call.effects().instead(
-      {call.db.context().site != nullptr ? "FT._MERGE" : "PING", change.entries.encode()});
+  const bool is_site = call.db.context().site != nullptr;
+  call.effects().instead({is_site ? "FT._MERGE" : "PING", change.entries.encode(is_site)});
   call.effects().changed();
   return {};
 }

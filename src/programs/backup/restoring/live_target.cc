@@ -174,7 +174,7 @@ Result<> LiveTarget::add_function(const std::string& name, Bytes code) {
 Result<> LiveTarget::define_indexes(const TargetCheck::SavedIndexes& saved) {
   std::vector<search::Words> commands, aliases;
   for (const auto& [name, entry] : saved.catalog.entries()) {
-    if (entry.target)
+    if (entry.target && saved.catalog.find_index(name) != nullptr)
       aliases.push_back(
           {options_.replaces ? "FT.ALIASUPDATE" : "FT.ALIASADD", name, *entry.target});
     if (entry.definition == nullptr) continue;
