@@ -84,7 +84,7 @@ def test_after_the_journal_of_the_idle_site_has_overflowed(nodes: Nodes):
 
 
 def test_after_both_journals_have_overflowed(nodes: Nodes):
-    play(nodes, TWO, *[cut_off("fra", (Story.overflow, "ams"), (Story.overflow, "fra"))] * 2)
+    play(nodes, TWO, *[cut_off("fra", (Story.overflow, "ams", "fra"))] * 2)
 
 
 def test_after_random_troubles_of_three_sites(nodes: Nodes):

@@ -13,6 +13,7 @@ from lib.wait import wait_until
 WAIT_S = 60
 WITH_LOG = {"appendonly": "yes", "appendfsync": "always"}
 WITH_SNAPSHOT = {"save": "3600 1000000"}
+SMALL_JOURNAL = ("active-backlog-size", "16kb", "active-backlog-disk-size", "0")
 
 
 def seeds(in_soak: int) -> list[int]:
@@ -20,6 +21,13 @@ def seeds(in_soak: int) -> list[int]:
     if "BANYAN_SOAK" in os.environ and "BANYAN_SEED" not in os.environ:
         return [random.randrange(1 << 30) for _ in range(in_soak)]
     return [int(os.environ.get("BANYAN_SEED", 1))]
+
+
+def read_all(node: Node, keys: list[str]) -> bool:
+    """Returns true if no key is left that has expired."""
+    with node.client() as client:
+        client.pipeline([("HKEYS", key) for key in keys])
+        return client.call("DBSIZE") == len(client.call("KEYS", "*"))
 
 
 class Story:
@@ -30,6 +38,9 @@ class Story:
         self.sites = Sites(nodes, names, active_catch_up_timeout=200, shutdown_timeout=1,
                            repl_diskless_sync_delay=0, **settings)
         self.twin = PlainTwin(nodes.banyan())
+        # A site keeps expired data for a site whose version it has not recorded yet.
+        wait_until(lambda: all(f"+peer-online {other}" in self[name].log()
+                               for name, other in self.sites.doors), "the sites have met", WAIT_S)
         self.writes: dict[str, RandomWrites] = {}
         self.replicas: dict[str, Node] = {}
         self.isolated: str | None = None
@@ -76,23 +87,22 @@ class Story:
         self.twin.note(f"{name} is cut off")
 
     def mend(self) -> None:
-        if self.isolated:
-            states = {peer["state"] for peer in self.peer_states(self.isolated).values()}
-            assert states == {"down"}, f"{self.isolated} has found a way round the cut: {states}"
+        if name := self.isolated:
+            wait_until(lambda: all(peer["state"] == "down"
+                                   for peer in self.peer_states(name).values()),
+                       f"{name} has found no way round the cut", WAIT_S)
             self.twin.note("the links return")
         self.sites.mend()
         self.isolated = None
 
     def let_expire(self, is_freed: bool = True) -> None:
-        """Passes the next deadline. Clients may read the expired keys, which is not a write."""
+        """Passes the next deadline. In most sites, clients read all keys until the expired ones
+        are deleted. The other sites delete them when they come across them."""
         self.twin.pass_deadline()
         keys = [key for writes in self.writes.values() for key in writes.family_of]
         for node in self.sites.nodes:
-            if self.rng.random() < 0.5:
-                with node.client() as client:
-                    client.pipeline([(read, key) for key in keys for read in ("EXISTS", "HKEYS")])
-            if is_freed:
-                wait_until(lambda: node.call("DBSIZE") == len(node.call("KEYS", "*")),
+            if self.rng.random() < 0.7:
+                wait_until(lambda: read_all(node, keys) or not is_freed,
                            "the expired keys are deleted", WAIT_S)
 
     def outage(self, isolated: str | None, *troubles: Callable[[], None],
@@ -158,16 +168,17 @@ class Story:
                 door.target = (successor.host, successor.port)
         self.twin.note(f"{name} fails over")
 
-    def overflow(self, name: str) -> None:
-        node, key = self[name], f"{name}:filler"
-        limits = node.call("CONFIG", "GET", "active-backlog-size", "active-backlog-disk-size")
-        node.call("CONFIG", "SET", "active-backlog-size", "16kb", "active-backlog-disk-size", 0)
-        self.twin.pending_ms()
-        self.twin.send(node, [("SET", key, "x" * 40_000)] * 3, {key})
-        wait_until(lambda: int(node.info("active")["active_fresh_bytes"]) < 40_000,
-                   "the journal has dropped the earlier writes", WAIT_S)
-        node.call("CONFIG", "SET", *limits)
-        self.twin.note(f"the journal of {name} overflows")
+    def overflow(self, *names: str) -> None:
+        limits = self[names[0]].call("CONFIG", "GET", *SMALL_JOURNAL[::2])
+        for name in names:
+            self[name].call("CONFIG", "SET", *SMALL_JOURNAL)
+            key = f"{name}:filler"
+            self.twin.send(self[name], [("SET", key, "x" * 40_000)] * 3, {key})
+        for name in names:
+            wait_until(lambda: int(self[name].info("active")["active_fresh_bytes"]) < 40_000,
+                       "the journal has dropped the earlier writes", WAIT_S)
+            self[name].call("CONFIG", "SET", *limits)
+            self.twin.note(f"the journal of {name} overflows")
 
     # ---- Checks.
 

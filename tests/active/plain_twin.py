@@ -1,4 +1,5 @@
 """A plain server that gets the same commands as the sites, and the comparison with it."""
+import re
 import time
 from collections import defaultdict
 from typing import Any
@@ -129,7 +130,7 @@ class PlainTwin:
     def _delete(self, site: Node, keys: set[str]) -> None:
         for node in (site, self.plain):
             node.call("DEL", *sorted(keys))
-        self.history.append((tuple(keys), "DEL after a stall"))
+        self.note("after a stall, the client deletes all its keys")
 
     def differences(self, sites: dict[str, Node], model: Node,
                     prefix: str = "") -> list[tuple[str, str, str]]:
@@ -146,11 +147,20 @@ class PlainTwin:
                                   f" instead of {short(right[aspect])}"))
         return found
 
+    def history_of(self, key: str) -> list[str]:
+        """The events, and the commands for the key and for those from which it has data."""
+        keys, lines = {key}, []
+        for words, line in reversed(self.history):
+            if not words or keys.intersection(words):
+                keys.update(word for word in words if re.fullmatch(r"[\w-]+:[\w-]+", word))
+                lines.append(line)
+        return lines[::-1]
+
     def report(self, differences: list[tuple[str, str, str]]) -> str:
         """Of each kind of difference, the one with the shortest history."""
         by_kind = defaultdict(list)
         for kind, key, text in differences:
-            lines = [line for words, line in self.history if not words or key in words]
+            lines = self.history_of(key)
             by_kind[kind].append((len(lines), key, text, "; ".join(lines)))
         return "".join(
             "\n* {} ({} times), as in {}: {}\n  {}".format(kind, len(cases), *min(cases)[1:])
