@@ -99,6 +99,8 @@ def main() -> int:
     arguments.add_argument("--jobs", type=int,
                            help="tests at once; default: as many as the processors can serve")
     arguments.add_argument("--server", help="our server program")
+    arguments.add_argument("--previous", type=Path, metavar="DIR",
+                           help="the programs of an earlier version, for the tests of upgrades")
     arguments.add_argument("--repeat", type=int, default=1, help="run each test so many times")
     arguments.add_argument("--stalls", type=int, metavar="MS",
                            help="hold tests and servers up at random, for up to so long each time")
@@ -109,6 +111,8 @@ def main() -> int:
     options = arguments.parse_args()
     if options.server:
         os.environ["BANYAN_SERVER"] = str(Path(options.server).resolve())
+    if options.previous:
+        os.environ["BANYAN_PREVIOUS"] = str(options.previous.resolve())
     if options.one:
         path, name = options.one.split("::")
         return run_one(Path(path), name)

@@ -3,8 +3,9 @@ import os
 import random
 import shutil
 from collections.abc import Callable, Iterable
+from pathlib import Path
 
-from active.plain_twin import PlainTwin
+from active.plain_twin import PlainTwin, now_ms
 from active.random_writes import FAMILIES, RandomWrites
 from lib.nodes import Node, Nodes, server_path
 from lib.sites import Sites, is_at_rest
@@ -49,10 +50,9 @@ class Story:
     def __getitem__(self, name: str) -> Node:
         return self.sites.nodes[self.names.index(name)]
 
-    def add_writers(self, names: Iterable[str], prefix: str = "",
-                    families: Iterable[str] = FAMILIES) -> None:
+    def add_writers(self, names: Iterable[str]) -> None:
         for name in names:
-            self.writes[name] = RandomWrites(self.rng, prefix + name, list(families))
+            self.writes[name] = RandomWrites(self.rng, name, list(FAMILIES))
 
     def write(self, renews: float = 0.1) -> None:
         for name, writes in self.writes.items():
@@ -61,11 +61,14 @@ class Story:
                 self.twin.send(self[name], writes.draw(self.twin.present(), soon_ms, renews),
                                set(writes.family_of))
 
+    def write_first(self) -> None:
+        """The writes before an outage."""
+        self.write()
+
     # ---- Links.
 
-    def linked_with(self, name: str) -> list[str]:
-        return [other for other in self.names
-                if other != name and self.isolated not in (name, other)]
+    def linked_with(self, name: str, isolated: str | None) -> list[str]:
+        return [other for other in self.names if other != name and isolated not in (name, other)]
 
     def peer_states(self, name: str) -> dict[str, dict[str, str]]:
         peers = [dict(each.split("=") for each in text.split(","))
@@ -78,7 +81,7 @@ class Story:
         def has_delivered(name: str) -> bool:
             peers = self.peer_states(name)
             return all((peers[other]["state"], peers[other]["unsent_bytes"]) == ("online", "0")
-                       for other in self.linked_with(name))
+                       for other in self.linked_with(name, self.isolated))
         wait_until(lambda: all(map(has_delivered, self.names)), "the writes have arrived", WAIT_S)
 
     def cut(self, name: str) -> None:
@@ -105,16 +108,27 @@ class Story:
                 wait_until(lambda: read_all(node, keys) or not is_freed,
                            "the expired keys are deleted", WAIT_S)
 
+    def share_keys(self) -> int:
+        """Returns the lifetime of the keys. A busy machine needs a longer one, because half of it
+        must be left for the renewals."""
+        lifetime_ms = 400 + 200 * len(self.names)
+        while True:
+            self.twin.add_deadline(lifetime_ms)
+            self.write_first()
+            self.wait_delivered()
+            if any(ms > now_ms() + lifetime_ms // 2 for ms in self.twin.pending_ms()):
+                return lifetime_ms
+            self.twin.pass_deadline()
+            lifetime_ms = min(2 * lifetime_ms, 20_000)
+
     def outage(self, isolated: str | None, *troubles: Callable[[], None],
                is_freed: bool = True) -> None:
         """The sites share keys that expire soon. During the cut, the writers renew some of them,
         and two deadlines pass. Each trouble comes after the first or the second, in their order."""
-        self.twin.add_deadline(500 + 200 * len(self.writes))
-        self.write()
-        self.wait_delivered()
+        lifetime_ms = self.share_keys()
         if isolated:
             self.cut(isolated)
-        self.twin.add_deadline(1000 + 200 * len(self.writes))
+        self.twin.add_deadline(lifetime_ms + 500)
         self.write(renews=0.7)
         early = self.rng.randint(0, len(troubles))
         for some in (troubles[:early], troubles[early:]):
@@ -135,7 +149,7 @@ class Story:
         node.program = program or node.program
         node.start()
         self.twin.note(f"{name} {'is killed' if kills else 'stops'} and starts from its files"
-                       + (f" as {program}" if program else ""))
+                       + (f" as {Path(program).parent}" if program else ""))
 
     def lose_data(self, name: str, keeps_snapshot: bool = False) -> None:
         """Another site must have all its writes, or be able to get them."""
@@ -192,9 +206,9 @@ class Story:
             self.nodes.wait_in_step(self[name], replica, within_s=WAIT_S)
         self.lacking.clear()
 
-    def check_like_plain(self, prefix: str = "") -> None:
+    def check_like_plain(self, prefix: str = "", ignored: tuple[str, ...] = ()) -> None:
         servers = {name: self[name] for name in self.names}
         servers |= {f"the replica of {name}": node for name, node in self.replicas.items()}
-        wrong = self.twin.differences(servers, self.twin.plain, prefix)
+        wrong = self.twin.differences(servers, self.twin.plain, prefix, ignored)
         wrong += [each for each in self.twin.wrong_replies if each[1].startswith(prefix)]
         assert not wrong, f"the sites differ from a plain server:{self.twin.report(wrong)}"

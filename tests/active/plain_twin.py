@@ -33,9 +33,12 @@ def stream_state(stream: dict[str, Any]) -> State:
     state["groups"] = list(groups)
     for aspect in ("last-delivered-id", "entries-read", "lag"):
         state[aspect] = {name: group[aspect] for name, group in groups.items()}
+    ids = {entry[0] for entry in stream["entries"]}
+    state["pending entries"] = {name: [row[:2] for row in group["pending"] if row[0] in ids]
+                                for name, group in groups.items()}
     state["consumers"] = {name: [pairs(each)["name"] for each in group["consumers"]]
                           for name, group in groups.items()}
-    for aspect, column in (("pending entries", 1), ("delivery counts", 3)):
+    for aspect, column in (("all pending IDs", 1), ("delivery counts", 3)):
         state[aspect] = {name: [(row[0], row[column]) for row in group["pending"]]
                          for name, group in groups.items()}
     return state
@@ -88,6 +91,10 @@ class PlainTwin:
     def note(self, event: str) -> None:
         self.history.append(((), f"[{event}]"))
 
+    def record(self, commands: list[Command], label: str = "") -> None:
+        self.history += [(words, label + " ".join(short(word, 60) for word in words))
+                         for words in commands]
+
     def add_deadline(self, in_ms: int) -> None:
         self.deadlines_ms.append(max([now_ms() + in_ms, *(ms + 1 for ms in self.deadlines_ms)]))
 
@@ -114,7 +121,7 @@ class PlainTwin:
                         if words[0] == "SPOP" and isinstance(reply, list) else words
                         for words, reply in zip(commands, replies)]
             right_replies = two.pipeline(commands)
-        self.history += [(words, " ".join(short(word, 60) for word in words)) for words in commands]
+        self.record(commands)
         if self.deadlines_ms and now_ms() >= self.deadlines_ms[0]:
             # The machine has stalled, and the deadline may have divided the two batches
             # differently. The same deletion makes both servers equal again.
@@ -132,8 +139,8 @@ class PlainTwin:
             node.call("DEL", *sorted(keys))
         self.note("after a stall, the client deletes all its keys")
 
-    def differences(self, sites: dict[str, Node], model: Node,
-                    prefix: str = "") -> list[tuple[str, str, str]]:
+    def differences(self, sites: dict[str, Node], model: Node, prefix: str = "",
+                    ignored: tuple[str, ...] = ()) -> list[tuple[str, str, str]]:
         """The kind, the key and a description of each difference from `model`."""
         assert not self.deadlines_ms, "the comparison would race with the clock"
         found, right_states = [], states_of(model)
@@ -141,7 +148,8 @@ class PlainTwin:
             states = states_of(site)
             for key in sorted(each for each in {*states, *right_states} if each.startswith(prefix)):
                 state, right = (each.get(key, {"type": "none"}) for each in (states, right_states))
-                if aspect := next((each for each in right if state[each] != right[each]), None):
+                aspects = (each for each in right if each not in ignored)
+                if aspect := next((each for each in aspects if state[each] != right[each]), None):
                     kind = right["type"] if key in right_states else "a key that has ended"
                     found.append((f"{aspect} of {kind}", key, f"{name} has {short(state[aspect])}"
                                   f" instead of {short(right[aspect])}"))

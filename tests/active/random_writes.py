@@ -65,17 +65,20 @@ RENEWALS = "PEXPIREAT K F | PEXPIREAT K F GT | PERSIST K | PEXPIREAT K T"
 OF_ANY_TYPE = ("PEXPIREAT K T | PEXPIREAT K S | PEXPIREAT K T LT | PEXPIREAT K T NX | PERSIST K"
                "| PEXPIREAT K F; PEXPIREAT K T LT | PERSIST K; PEXPIREAT K T | PEXPIREAT K 1"
                "| DEL K | UNLINK K | RENAME K O | COPY O K REPLACE")
+PLACEHOLDER = re.compile(r"(?<![A-Z])[A-Z](?![A-Z])")
 SMALL_FAMILIES = [name for name in FAMILIES if not name.startswith("large")]
 
 
 class RandomWrites:
     """The writes to some keys. There are many keys, so that the history of each is short."""
 
-    def __init__(self, rng: random.Random, prefix: str, families: list[str], keys_each: int = 6):
-        self.rng = rng
+    def __init__(self, rng: random.Random, prefix: str, families: list[str],
+                 known: set[str] | None = None):
+        """`known` has the names of the commands, if a server lacks some."""
+        self.rng, self.known = rng, known
         self.small = [name for name in families if name in SMALL_FAMILIES]
         self.family_of = {f"{prefix}:{name}{number}": name for name in families
-                          for number in range(keys_each if name in self.small else 1)}
+                          for number in range(6 if name in self.small else 1)}
         self.last_ids = dict.fromkeys(self.family_of, 0)
         self.soon_ms: list[int] = []
 
@@ -105,10 +108,11 @@ class RandomWrites:
 
     def _one_of(self, choices: str, key: str) -> list[Command]:
         return [(name, *(self._fill(word, key) for word in words))
-                for name, *words in map(str.split, self.rng.choice(choices.split("|")).split(";"))]
+                for name, *words in map(str.split, self.rng.choice(choices.split("|")).split(";"))
+                if self.known is None or name in self.known]
 
     def _fill(self, word: str, key: str) -> str:
-        return re.sub(r"(?<![A-Z])[A-Z](?![A-Z])", lambda name: str(self._value(name[0], key)), word)
+        return PLACEHOLDER.sub(lambda name: str(self._value(name[0], key)), word)
 
     def _value(self, name: str, key: str) -> str | int:
         match name:

@@ -1,5 +1,6 @@
 """Active sites, each one server, whose links can be cut."""
 import io
+from pathlib import Path
 
 from .cutter import Cutter
 from .distance import Distance
@@ -28,7 +29,7 @@ class Sites:
     """What one gets of another passes a cutter: doors["ams", "fra"] is where ams follows fra."""
 
     def __init__(self, nodes: Nodes, names: tuple[str, ...] = ("ams", "fra"),
-                 one_way_s: float = 0, **settings):
+                 one_way_s: float = 0, program: Path | None = None, **settings):
         if not server_path().exists():
             raise Skip(f"{server_path().name} is not built")
         ports = {name: free_port() for name in names}
@@ -45,7 +46,7 @@ class Sites:
             mine = {"save": "", "active-site": name, "enable-debug-command": "yes",
                     "active-peer": peers,
                     **{key.replace("_", "-"): value for key, value in settings.items()}}
-            node = Node(server_path(), nodes.folder / name, mine, ports[name])
+            node = Node(program or server_path(), nodes.folder / name, mine, ports[name])
             nodes.nodes.append(node)
             self.nodes.append(node)
             node.launch()
