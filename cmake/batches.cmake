@@ -18,7 +18,7 @@ set(joined_folders
   "config options"
   "data/encodings data/sketches data/values data/store data/log data/persist"
   "commands users"
-  "commands/strings commands/streams commands/collections commands/filters commands/keys protocols/active/journal protocols/active protocols/active/copies"
+  "commands/strings commands/streams commands/collections commands/filters commands/keys protocols/active/journal protocols/active protocols/active/types protocols/active/copies"
   "dispatch scripts scripts/libraries"
   "protocols/cluster protocols/sentinel protocols/migration protocols/storage")
 if(NOT BANYAN_BATCHES OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")

@@ -98,5 +98,7 @@ Bytes library_in(const Command& words);
 Command put_command(Type type, Bytes key, const Edit::Cell& cell);
 Command remove_command(Type type, Bytes key, Bytes cell);
 Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);
+// Returns the command that repeats the value of a cell, or an empty string if the cell is missing.
+std::string repair_command(const store::Entry& entry, Bytes cell);
 
 }  // namespace banyan::active

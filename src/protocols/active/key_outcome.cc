@@ -6,7 +6,7 @@
 #include "base/number.h"
 #include "data/values/hash_value.h"
 #include "protocols/active/key_history.h"
-#include "protocols/active/vector_elements.h"
+#include "protocols/active/type_rules.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 

@@ -1,10 +1,6 @@
 #include "protocols/active/merge.h"
 
-#include "base/number.h"
-#include "commands/keys/dump_codec.h"
-#include "data/values/hash_value.h"
 #include "data/values/list.h"
-#include "data/values/sorted_set.h"
 #include "data/values/stream.h"
 #include "protocols/active/document_edit.h"
 #include "resp/by_server.h"
@@ -40,40 +36,6 @@ std::string deadline_command(Bytes key, const store::Entry* entry) {
   if (entry == nullptr) return resp::encode_command({resp::kDeletionOfEmptied, key});
   if (!entry->has_expiry()) return resp::encode_command({"PERSIST", key});
   return resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())});
-}
-
-// Returns the command that repeats the value of a cell, or an empty string if the cell is missing.
-std::string repair_command(const store::Entry& entry, Bytes cell) {
-  const Bytes key = entry.key();
-  const std::string deadline = std::to_string(std::max<UnixMs>(entry.expiry(), 0));
-  IntegerText room;
-  values::HashRoom field_room;
-  switch (type_of(entry)) {
-    case Type::string:
-      return resp::encode_command({"SET", key, entry.text(room), "KEEPTTL"});
-    case Type::filter:
-    case Type::document:
-      return resp::encode_command(
-          {"RESTORE", key, deadline, keys::dump_value(entry), "REPLACE", "ABSTTL"});
-    case Type::sorted_set: {
-      const auto score = values::SortedSetView(entry.body()).score(cell);
-      return score ? resp::encode_command({"ZADD", key, format_double(*score), cell}) : "";
-    }
-    case Type::hash: {
-      const auto field = values::HashView(entry.body()).find(cell, field_room);
-      if (!field) return "";
-      if (field->expiry == kNoExpiry)
-        return resp::encode_command({"HSET", key, cell, field->value});
-      return resp::encode_command({"HSETEX", key, "PXAT", std::to_string(field->expiry), "FIELDS",
-                                   "1", cell, field->value});
-    }
-    case Type::set:
-    case Type::vector_set:
-    case Type::list:
-    case Type::stream:
-      break;
-  }
-  return "";
 }
 
 // Returns false if the write must not be logged as it is. Until a repair arrives, a document may

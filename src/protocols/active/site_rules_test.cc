@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocols/active/edit.h"
+#include "protocols/active/type_rules.h"
 #include "users/catalog/catalog.h"
 
 namespace banyan::active {
@@ -20,7 +20,7 @@ TEST(SiteRules, every_write_command_has_an_explicit_rule) {
   for (std::uint32_t id = 0; id < all.id_count(); ++id) {
     const commands::CommandSpec& spec = all.by_id(id);
     if (!has(spec.flags, commands::Flag::write)) continue;
-    EXPECT_TRUE(Rules::has_rule(spec.name)) << spec.name;
+    EXPECT_NE(find_rule(spec.name).rule, nullptr) << spec.name;
     const bool is_logged = spec.group == commands::Group::filter && spec.name != "cms.merge";
     EXPECT_TRUE(!is_logged || is_obeyed_by_name(spec.name)) << spec.name;
   }
@@ -28,7 +28,7 @@ TEST(SiteRules, every_write_command_has_an_explicit_rule) {
 
 TEST(SiteRules, the_form_of_a_name_gives_no_rule) {
   for (const Bytes name : {"ft.other", "bf.other", "json.other", "xgroup|other"})
-    EXPECT_FALSE(Rules::has_rule(name) || is_obeyed_by_name(name)) << name;
+    EXPECT_FALSE(find_rule(name).rule != nullptr || is_obeyed_by_name(name)) << name;
 }
 
 }  // namespace

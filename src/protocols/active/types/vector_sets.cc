@@ -1,25 +1,23 @@
-#include "protocols/active/vector_elements.h"
-
+// Vector sets. Each element is a cell, and every write to it is logged as the whole element
+// (data/vector_sets/exact_element.h), so that the later one wins. If sites have concurrently
+// created a set with different dimensions or options, the elements with the greatest Form stay. A
+// site that meets the others sets them aside, and logs their removal, since a site that gets the
+// writes in another order may never hold both.
 #include "data/values/opaque_body.h"
 #include "data/vector_sets/exact_element.h"
-#include "protocols/active/logged_forms.h"
-#include "resp/request_writer.h"
+#include "protocols/active/type_rules.h"
 
 namespace banyan::active {
 namespace {
 
 // Requires: the command has succeeded.
-Bytes element_named_in(const commands::Call& call) {
+Bytes element_named_in(const Call& call) {
   if (call.spec.name != "vadd") return call.arg(2);
   const std::size_t at = call.is(2, "REDUCE") ? 4 : 2;
   return call.arg(at + 2 + (call.is(at, "VALUES") ? *parse_unsigned(call.arg(at + 1)) : 0));
 }
 
-}  // namespace
-
-Result<> write_element(commands::Call& call) {
-  TRY(const bool has_changed, changes(call));
-  if (!has_changed) return {};
+void log_element(Call& call) {
   const vector_sets::VectorSet& set = values::VectorSetBody::of(call.db.peek(call.key())->body());
   const vector_sets::Element& element = *set.find(element_named_in(call));
   const std::string packed = pack(set.form(), element.vector());
@@ -28,8 +26,24 @@ Result<> write_element(commands::Call& call) {
   words.insert(words.end(), {"EF", width});
   call.effects().take_back();
   call.effects().instead(words);
-  return {};
 }
+
+void read_element(Edit& edit, Rest, const Write& write) {
+  edit.cells[0] = {write.words[vector_sets::kNameWord], write.raw};
+}
+
+constexpr Rule kVectorSetCommands[] = {
+    {"vadd", if_changed<log_element>, Action::put, 7, read_element},
+    {"vrem", shrink, Action::remove, 3, read_names},
+    {"vsetattr", if_changed<log_element>}};
+
+}  // namespace
+
+constexpr TypeRules kVectorSetRules{
+    .type = Type::vector_set,
+    .commands = kVectorSetCommands,
+    .remove = "VREM name",
+    .special_put = [](Bytes, Bytes value) { return Writes(value, 0, 0).next()->words; }};
 
 vector_sets::Form form_in(Bytes value) {
   const auto unpacked =

@@ -1,45 +1,9 @@
-#include "protocols/active/logged_forms.h"
-
+// Lists. They have no cells; list_history.h merges their writes. A change logs the former length.
 #include "commands/collections/list_handlers.h"
 #include "data/values/list.h"
-#include "protocols/active/data.h"
-#include "resp/by_server.h"
+#include "protocols/active/type_rules.h"
 
 namespace banyan::active {
-
-using commands::Call;
-
-void log(Call& call, const Words& words) {
-  call.effects().instead(Command(words.begin(), words.end()));
-}
-
-Result<bool> changes(Call& call) {
-  TRY_DO(run_handler(call));
-  return call.effects().dirty() > 0;
-}
-
-std::vector<Words> all_logged(const Call& call) {
-  if (call.effects().verbatim()) return {{call.words.begin(), call.words.end()}};
-  std::vector<Words> all;
-  Writes writes(call.effects().encoded(), 0, 0);
-  while (const Write* const write = writes.next())
-    all.emplace_back(write->words.begin(), write->words.end());
-  return all;
-}
-
-Words logged(const Call& call) {
-  std::vector<Words> all = all_logged(call);
-  return all.empty() ? Words() : std::move(all.back());
-}
-
-void log_if_gone(Call& call, Bytes key) {
-  if (call.db.peek(call.db.key(key)) != nullptr) return;
-  if (call.effects().verbatim()) call.effects().instead(call.words);
-  call.effects().instead({resp::kDeletionOfEmptied, key});
-}
-
-// ---- Lists.
-
 namespace {
 
 const store::Entry* find_list(Call& call, const store::Key& key) {
@@ -111,10 +75,8 @@ std::string hashes_of(Call& call, const values::ListView& list) {
   return std::move(out.bytes);
 }
 
-}  // namespace
-
 // These commands take their elements from the first of their keys that is a list.
-Result<> change_list(Call& call) {
+Result<> change_list(Call& call, const Rules&) {
   std::size_t length = 0;
   std::string places;
   for (std::size_t i = 0; i < call.keys.size() && length == 0; ++i)
@@ -156,7 +118,7 @@ Result<> change_list(Call& call) {
 }
 
 // The handler logs a push and a pop, in either order.
-Result<> move_elements(Call& call) {
+Result<> move_elements(Call& call, const Rules&) {
   const store::Entry* const source = find_list(call, call.key());
   if (source == nullptr) return run_handler(call);
   const values::ListView list(source->body());
@@ -177,5 +139,19 @@ Result<> move_elements(Call& call) {
   log_if_gone(call, call.arg(1));
   return {};
 }
+
+void read_push(Edit& edit, Rest, const Write&) { edit.is_addition = true; }
+
+constexpr Rule kListCommands[] = {
+    {"lpush rpush", nullptr, Action::list, 3, read_push},
+    {"linsert", change_list, Action::list, 5, read_push},
+    {"lpop rpop", change_list, Action::list, 2},
+    {"lrem lset ltrim", change_list, Action::list, 4},
+    {"blmove blmpop blpop brpop brpoplpush lmove lmpop lpushx rpoplpush rpushx", change_list},
+    {"blmovem lmovem", move_elements}};
+
+}  // namespace
+
+constexpr TypeRules kListRules{Type::list, kListCommands};
 
 }  // namespace banyan::active
