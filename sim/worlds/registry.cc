@@ -2,6 +2,7 @@
 
 #include "sim/worlds/active/active_world.h"
 #include "sim/worlds/active/expiry_world.h"
+#include "sim/worlds/active/one_writer_world.h"
 #include "sim/worlds/active/rejoin_world.h"
 #include "sim/worlds/clients/client_world.h"
 #include "sim/worlds/clients/dashboard_world.h"
@@ -97,6 +98,12 @@ constexpr WorldSpec kWorlds[] = {
      .summary = "whole servers move a slot under primary-max-lag: no failover loses its old keys",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {
        TRY_DO(run_moves_world(seed, trace));
+       return {};
+     }},
+    {.name = "one_writer",
+     .summary = "active sites: a key that only one of them writes ends as on a plain server",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_one_writer_world(seed, trace));
        return {};
      }},
     {.name = "operator",

@@ -28,11 +28,14 @@ active::TestWords ExpiryLedger::renew(Duration lifetime, Bytes condition) const 
 }
 
 std::set<unsigned> ExpiryLedger::items_in(server::Server& server) const {
-  const std::string commands =
-      active::whole_commands(key_, server.active_site().data().find(0, key_));
+  return items_in(active::whole_commands(key_, server.active_site().data().find(0, key_)));
+}
+
+std::set<unsigned> ExpiryLedger::items_in(Bytes commands) const {
   std::set<unsigned> items;
   active::Writes writes(commands, 0, 0);
   while (const active::Write* const write = writes.next()) {
+    if (write->words.size() < 2 || write->words[1] != key_) continue;
     for (const Bytes word : write->words)
       if (word.starts_with("item"))
         items.insert(static_cast<unsigned>(parse_unsigned(word.substr(4)).value_or(0)));
@@ -53,9 +56,10 @@ Result<> ExpiryLedger::check(server::Server& server, Bytes dropped) const {
   };
   for (const unsigned item : forbidden_)
     if (items.contains(item)) return failure("has come back, although nobody renewed it", item);
-  if (is_given_up_ || dropped.contains("\n" + key_ + "\r")) return {};
+  if (is_given_up_) return {};
+  const std::set<unsigned> saved = items_in(dropped);
   for (const unsigned item : required_)
-    if (!items.contains(item)) return failure("is lost", item);
+    if (!items.contains(item) && !saved.contains(item)) return failure("is lost", item);
   return {};
 }
 

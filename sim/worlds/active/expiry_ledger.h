@@ -41,6 +41,8 @@ class ExpiryLedger {
   Result<> check(server::Server& server, Bytes dropped) const;
 
  private:
+  std::set<unsigned> items_in(Bytes commands) const;
+
   const std::string key_;
   const Kind kind_;
   unsigned next_item_ = 0;
