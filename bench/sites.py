@@ -3,7 +3,7 @@
 
 usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
                 [--megabytes N] [--only NAME] [--replica]
-                {cost,lag,cut,hot,outage,replay} BANYAN-SERVER
+                {cost,lag,cut,hot,outage,replay,growth} BANYAN-SERVER
 
 cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
       peer, of one that has a replica instead, and of one that has neither.
@@ -20,6 +20,9 @@ outage  Both sites write far more than their backlog of 100 MB while they are ap
 replay  A site restarts without data while it is cut off, and takes 200 MB of writes. It then copies
       the other site and replays them. The longest wait of a client in each primary and replica,
       in processor time of the thread that serves the client.
+growth  The processor time of both sites and the bytes between them during a merge, after N writes
+      and after ten times as many. Work that grows in proportion to the writes has a ratio of at
+      most 10, and quadratic work one of up to 100.
 """
 import argparse
 import contextlib
@@ -36,8 +39,9 @@ import time
 from collections.abc import Callable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from load import Client, Server, request
+from load import Client, Server, request, wait_for
 from requests import measure, split_cores
+from site_outages import GROWING, Outage
 
 NAMES = ("ams", "fra")
 BATCHES_PER_S = 100
@@ -355,6 +359,87 @@ def measure_replay(program: str, name: str, megabytes: int) -> None:
         print(f"{name:<12}{took:>8.1f} s" + "".join(f"{ms:>9.0f} ms" for ms, in waits), flush=True)
 
 
+def write_at_size(site: Site, commands: str, size: int, **values: int) -> None:
+    numbers = " ".join(map(str, range(size)))
+    client = Client(site.port)
+    with client.socket:
+        write(client, ";".join(commands.format(n=n, size=size, all=numbers, **values)
+                               for n in range(size if "{n}" in commands else 1)), 1)
+
+
+class Observer:
+    """Reads the INFO of sites, and counts its own bytes so that it can leave them out."""
+
+    def __init__(self, sites: list[Site]):
+        self.clients, self.own_bytes = [Client(site.port) for site in sites], 0
+
+    def read(self, section: bytes) -> list[dict[str, str]]:
+        texts = []
+        for client in self.clients:
+            client.socket.sendall(question := request(b"INFO", section))
+            texts.append(client.read_text())
+            self.own_bytes += len(question) + len(request(texts[-1].encode())) - len(b"*1\r\n")
+        return [dict(re.findall(r"(\w+):(.*)\r", text)) for text in texts]
+
+    def is_at_rest(self) -> bool:
+        return all((each["active_state"], each["active_fresh_bytes"]) == ("online", "0")
+                   for each in self.read(b"active"))
+
+    def work(self) -> tuple[float, float]:
+        """Milliseconds of processor time, and kilobytes. Each link is a client of one site."""
+        seconds = sum(float(each[name]) for each in self.read(b"cpu")
+                      for name in ("used_cpu_sys", "used_cpu_user"))
+        own_bytes = self.own_bytes
+        passed = sum(int(each[name]) for each in self.read(b"stats")
+                     for name in ("total_net_input_bytes", "total_net_output_bytes"))
+        return seconds * 1000, (passed - own_bytes) / 1000
+
+
+def cut_and_expire(ams: Site, fra: Site, outage: Outage, size: int) -> None:
+    deadline_s = time.time() + 1 + size / 5000
+    write_at_size(ams, outage.expiry, size, at=int(deadline_s * 1000))
+    wait_for(lambda: field(ams, b"unsent_bytes") == 0, "both sites have the deadline")
+    link([ams, fra], False)
+    write_at_size(ams, outage.renewal, size)
+    if time.time() > deadline_s:
+        raise SystemExit("the machine is too busy: the data expired before they were renewed")
+    client = Client(fra.port)
+    wait_for(lambda: client.call(b"DBSIZE") == b":0\r\n", "the copies have expired")
+
+
+def measure_merge(program: str, outage: Outage, size: int) -> list[float]:
+    ports, cores = two_ports(), os.sched_getaffinity(0)
+    with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra:
+        observer = Observer([ams, fra])
+        wait_for(observer.is_at_rest, "the sites are linked")
+        write_at_size(ams, outage.shared, size)
+        wait_for(observer.is_at_rest, "both sites have the data")
+        cut_and_expire(ams, fra, outage, size) if outage.expiry else link([ams, fra], False)
+        turns = [(Client(site.port), commands)
+                 for site, commands in ((ams, outage.ams), (fra, outage.fra)) if commands]
+        for n, (client, commands) in itertools.product(range(size), turns):
+            write(client, commands.format(n=n), 1)
+            time.sleep(0.002 if outage.expiry else 0)  # each write expires before the next
+        before = observer.work()
+        link([ams, fra], True)
+        wait_for(observer.is_at_rest, "the sites have merged", 3600, pause_s=0.2)
+        spent = [now - then for now, then in zip(observer.work(), before)]
+        for site in (ams, fra):
+            other = NAMES[1 - site.at].encode()
+            if (reply := Client(site.port).call(b"ACTIVE", b"VERIFY", other)) != b"*0\r\n":
+                raise SystemExit(f"the sites differ after the merge: {reply[:200]!r}")
+        return spent
+
+
+def measure_growth(program: str, names: list[str], size: int) -> None:
+    columns = f"{size:>10}{10 * size:>10}{'ratio':>8}"
+    print(f"{'':<20}{'processor time, ms':>28}{'sent, kB':>28}\n{'':<20}{columns}{columns}")
+    for name in names:
+        runs = [measure_merge(program, GROWING[name], each) for each in (size, 10 * size)]
+        print(f"{name:<20}" + "".join(f"{small:>10.0f}{large:>10.0f}{large / small:>8.1f}"
+                                      for small, large in zip(*runs)), flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -363,11 +448,12 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=10)
     parser.add_argument("--keys", type=int, default=10_000_000)
     parser.add_argument("--writes", type=int,
-                        help="12,000,000 for cut, 500,000 for hot, 2,000,000 for outage")
+                        help="12,000,000 for cut, 500,000 for hot, 2,000,000 for outage, "
+                             "1,000 for growth")
     parser.add_argument("--megabytes", type=int, default=200)
-    parser.add_argument("--only", choices=list(HOT_KEYS | REPLAYED))
+    parser.add_argument("--only", choices=list(HOT_KEYS | REPLAYED | GROWING))
     parser.add_argument("--replica", action="store_true")
-    parser.add_argument("what", choices=["cost", "lag", "cut", "hot", "outage", "replay"])
+    parser.add_argument("what", choices="cost lag cut hot outage replay growth".split())
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
     if options.what == "cost":
@@ -378,6 +464,9 @@ def main() -> None:
         measure_cut(options.program, options.keys, options.writes or 12_000_000)
     elif options.what == "outage":
         measure_outage(options.program, options.writes or 2_000_000)
+    elif options.what == "growth":
+        measure_growth(options.program, [options.only] if options.only else list(GROWING),
+                       options.writes or 1000)
     elif options.what == "replay":
         print(f"{'':<12}{'linked':>10}{'replaying':>12}{'replica':>12}{'merging':>12}"
               f"{'replica':>12}")
