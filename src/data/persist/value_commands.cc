@@ -163,6 +163,9 @@ void append_stream(std::string& out, Bytes key, const StreamValue& stream) {
   }
   for (const auto& [name, group] : stream.groups()) append_group(out, key, name, group);
   append_producers(out, key, stream);
+  // XSETID cannot reset the highest deleted ID, which XDEL sets only if it finds the entry.
+  if (!deleted.empty() && stream.max_deleted_id().is_zero())
+    append_command(out, {"XTRIM", key, "MAXLEN", std::to_string(stream.size())});
   for (const StreamId id : deleted) append_command(out, {"XDEL", key, StreamIdText(id).text()});
   append_command(out, {"XSETID", key, StreamIdText(stream.last_id()).text(), "ENTRIESADDED",
                        std::to_string(stream.entries_added()), "MAXDELETEDID",

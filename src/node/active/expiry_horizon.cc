@@ -70,9 +70,9 @@ void ExpiryHorizon::apply() {
   if (protocol_ < active::kProtocolOfLocalExpiries) return;
   log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(),
                         absence = absence_](const commands::Context& of, unsigned database,
-                                            Bytes key, bool is_field) {
+                                            Bytes key) {
     if (&of != main) return active::Expiry::parking;
-    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key, is_field);
+    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key);
   };
 }
 

@@ -271,7 +271,7 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   cell.changed[edit.change].add(by.dot);
   // A write may name a field twice.
   const Order order{by.dot.writer, by.dot.position};
-  const Changed change{by.dot, write.raw, edit.change, edit.amount, by.site == site_};
+  const Changed change{by.dot, write.raw, edit.change, edit.amount};
   if (!cell.changes.insert({order, change}).second) return;
   cell.count(change, 1);
   additions_[{order, name}] = by.dot;

@@ -68,11 +68,8 @@ class KeyHistory {
   bool is_renewed(const Edit& expiry, const Author& by, UnixMs now) const;
   // Returns true if this author has not seen a revival of the key that still stands.
   bool is_revived_behind(const Author& by) const;
-  // Call this before take() of a removal by expiry. If this site must let the rest of the key or
-  // field expire after that removal, it returns the deadline.
-  std::optional<UnixMs> answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
-  // Call this before take() of any other write. The result is empty unless that write removes the
-  // key. It is then the command that restores the expiry time, which the site writes only if a part
+  // Call this before take(). The result is empty unless the write removes the key.
+  // It is then the command that restores the expiry time, which the site writes only if a part
   // of the key remains.
   std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
   // Returns true if show() may be postponed, so that one call covers many writes. That is allowed
@@ -96,7 +93,6 @@ class KeyHistory {
     Bytes command;
     Change kind;
     long double amount;
-    bool is_ours;
   };
   using Answers = std::map<Dot, Seen>;  // for an expiry, the revivals that answer it
   struct Revived {
@@ -180,8 +176,6 @@ class KeyHistory {
   void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
   void run_edits(std::set<Dot> dots, Block& out, Findings& found);
   bool run_change(Bytes command, Bytes name, Block& out, Findings& found) const;
-  std::optional<UnixMs> answer_to_field_expiry(Bytes name, const Author& by,
-                                               const store::Entry& entry, UnixMs now) const;
   UnixMs deadline() const;
 
   const unsigned database_;

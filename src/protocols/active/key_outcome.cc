@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "base/number.h"
-#include "data/values/hash_value.h"
 #include "protocols/active/key_history.h"
 #include "protocols/active/type_rules.h"
 #include "resp/by_server.h"
@@ -19,41 +18,6 @@ bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
   // The answer to a removal depends on the deadline in the keyspace, which must be up to date.
   return *type_ >= Type::document && touched_.contains({}) && additions_.size() >= kManyAdditions &&
          entry != nullptr && !entry->has_expiry() && deadline() == kNoExpiry;
-}
-
-// Handles a key or field that another site has evicted, or has deleted because it had expired.
-std::optional<UnixMs> KeyHistory::answer_to_expiry(const Edit& edit, const Author& by,
-                                                   Data& data) const {
-  const store::Entry* const entry = data.find(database_, key_);
-  if (entry == nullptr || !by.has_seen(removals_)) return std::nullopt;
-  if (edit.action == Edit::Action::remove)
-    return answer_to_field_expiry(edit.cells[0].name, by, *entry, data.now());
-  const auto is_unseen = [&](const Deadline& each) { return !by.has_seen(each.dot); };
-  if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now()))
-    return std::nullopt;
-  // This site has added data to a key whose lifetime has since ended. Those data would survive
-  // without a deadline, so they are deleted.
-  if (by.has_seen(own_additions_) || !entry->has_expiry()) return std::nullopt;
-  return entry->expiry();
-}
-
-std::optional<UnixMs> KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
-                                                         const store::Entry& entry,
-                                                         UnixMs now) const {
-  const auto found = cells_.find(name);
-  if (type_of(entry) != Type::hash || found == cells_.end()) return std::nullopt;
-  const Cell& cell = found->second;
-  const values::HashView hash(entry.body());
-  values::HashRoom room;
-  const auto field = hash.find(name, room);
-  if (!field || !by.has_seen(cell.resets)) return std::nullopt;
-  const auto is_unseen = [&](const Changed& each) { return !by.has_seen(each.dot); };
-  const auto is_ours = [&](const Changed& each) { return each.is_ours && is_unseen(each); };
-  if (field->expiry == kNoExpiry ||
-      (field->expiry > now && std::ranges::any_of(cell.deadlines, is_unseen)) ||
-      std::ranges::none_of(cell.changes | std::views::values, is_ours))
-    return std::nullopt;
-  return field->expiry;
 }
 
 // The removal also removes the deadline. The data that this site has added concurrently were

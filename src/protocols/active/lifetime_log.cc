@@ -23,32 +23,34 @@ std::size_t find_word(const Call& call, Bytes word) {
   return 0;
 }
 
-bool has_only_expired_fields(const store::Entry& entry, UnixMs now) {
-  const values::HashView hash(entry.body());
-  bool is_over = has_passed(hash.soonest_expiry(), now);
-  for (std::uint64_t cursor = 0; is_over;) {
-    cursor = hash.scan(cursor, [&](const values::HashField& each) {
-      is_over = is_over && has_passed(each.expiry, now);
+// Other sites may have deleted a hash without a living field, together with its deadline.
+void expire_if_all_fields_have(Call& call, const store::Key& key) {
+  commands::Context& context = call.db.context();
+  if (context.keyspace.table(call.db.number(), key).field_expiries().soonest() >= call.now()) return;
+  const store::Entry* const entry = call.db.peek(key);
+  if (entry == nullptr || entry->type() != values::Type::hash) return;
+  bool is_over = true;
+  std::uint64_t cursor = 0;
+  do
+    cursor = values::HashView(entry->body()).scan(cursor, [&](const values::HashField& each) {
+      is_over = is_over && has_passed(each.expiry, call.now());
     });
-    if (cursor == 0) break;
-  }
-  return is_over;
+  while (is_over && cursor != 0);
+  if (!is_over) return;
+  context.expiry = commands::ExpiryMode::remove;
+  (void)collections::expire_fields(call.db, key, SIZE_MAX);
 }
 
-// A command with two keys moves elements to the second one. A hash without a living field counts as
-// missing, because other sites may have deleted it with its deadline.
+// A command with two keys moves elements to the second one.
 Beginning beginning_of(Call& call) {
   if (call.keys.empty()) return Beginning::none;
   const store::Entry* const entry = call.db.peek(call.keys.back());
   if (entry == nullptr) return Beginning::key;
-  if (entry->type() != values::Type::hash) return Beginning::none;
-  const bool expires = call.db.context().removes_expired();
-  if (expires && has_only_expired_fields(*entry, call.now()))
-    return (void)collections::expire_fields(call.db, call.keys.back(), SIZE_MAX), Beginning::key;
-  if (!call.spec.name.starts_with("hincrby") && call.spec.name != "hsetnx") return Beginning::none;
+  if (entry->type() != values::Type::hash ||
+      (!call.spec.name.starts_with("hincrby") && call.spec.name != "hsetnx"))
+    return Beginning::none;
   const std::optional<UnixMs> deadline = Lifetime{{}, call.arg(2)}.deadline_in(entry);
-  return !deadline || (expires && has_passed(*deadline, call.now())) ? Beginning::field
-                                                                     : Beginning::none;
+  return !deadline || has_passed(*deadline, call.now()) ? Beginning::field : Beginning::none;
 }
 
 // Returns true if the command sets a deadline that has passed, whatever the present one is.
@@ -139,6 +141,8 @@ LifetimeLog::Scope::Scope(const LifetimeLog& log, Call& call, Traits traits)
   // Most commands that set a deadline leave expired data hidden.
   if (may_delete_ && name.contains("ex") && ends_at_once(call))
     call.db.context().expiry = commands::ExpiryMode::remove;
+  if (call.size() != 3 || name != "set")
+    for (const store::Key& key : call.keys) expire_if_all_fields_have(call, key);
   if (traits.may_create) beginning_ = beginning_of(call);
   if (may_be_parked_ && (!traits.sets_string || name.ends_with("nx") || find_word(call, "nx") != 0))
     for (const store::Key& key : call.keys)
@@ -206,7 +210,7 @@ void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
   const bool is_final = deadline < horizon.final_before;
   const Expiry kind = is_in_write || !horizon.choose ? Expiry::shared
                       : is_final ? Expiry::final
-                                 : horizon.choose(context, database, entry.key(), field || is_emptied);
+                                 : horizon.choose(context, database, entry.key());
   if (kind == Expiry::parking) has_parked = true;
   if (kind != Expiry::shared || (!is_final && !is_emptied))
     return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});

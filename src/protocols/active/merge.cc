@@ -61,7 +61,8 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
   if (out != nullptr) run.cover = section.cover();
-  run.answers_expiries = answers_expiries && out != nullptr && !run.cover;
+  run.may_answer = may_answer && out != nullptr && !run.cover;
+  run.may_revive = may_revive && run.may_answer;
   const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
                           !journal_.parkings().empty() || !section.had->is_one_span_of_all() ||
                           Revival::may_be_in(section);
@@ -71,7 +72,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     constexpr std::size_t kIndexedAtOnce = 64 * 1024;
     if (!journal_.index(journal_.end() - 1, may_be_busy ? kIndexedAtOnce : SIZE_MAX))
       return {.is_busy = true};
-    if (expire_first(run)) return run.taken;
+    if (Writes writes(section); const Write* const first = run.lacks ? writes.next() : nullptr)
+      if (std::string expiries = expiries_before(*first, run); !expiries.empty())
+        return {.is_busy = true, .answers = {{first->database, std::move(expiries)}}};
     if (journal_.prefetch(some_keys_, window.context) && may_be_busy && read_ahead(run))
       return {.is_busy = true};
     journal_.take_over_last(window.unseen);
@@ -84,7 +87,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   Write previous;  // has only its place in the section
   while (const Write* const write = writes.next()) {
     run.out = out;
-    if (!previous.raw.empty() && expired_before(*write, run)) {
+    if (!previous.raw.empty() && !expiries_before(*write, run).empty()) {
       journal_.cut_last(previous);
       break;
     }
@@ -255,12 +258,7 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
     histories_.take(name, {need.from, need.before, need.list, nullptr}, write, edit, by, found);
     return histories_.release(name);
   }
-  std::optional<UnixMs> ended;
-  std::string answer;
-  if (run.out != nullptr && edit.is_expiry)
-    ended = history.answer_to_expiry(edit, by, run.out->data());
-  else if (run.out != nullptr)
-    answer = history.answer_to_removal(edit, by, run.out->data());
+  std::string answer = run.out != nullptr ? history.answer_to_removal(edit, by, run.out->data()) : "";
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
@@ -268,10 +266,7 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
       answer.empty() && history.may_wait(edit, entry))
     return wait(name, entry);
   show(name, *run.out, run.taken.answers);
-  const store::Entry* const rest = run.out->data().find(name.first, name.second);
-  if (ended && Lifetime::of(edit).deadline_in(rest))
-    answer = Lifetime::of(edit).expiry_command(*ended);
-  if (!answer.empty() && rest != nullptr)
+  if (!answer.empty() && run.out->data().find(name.first, name.second) != nullptr)
     run.taken.answers.emplace_back(name.first, std::move(answer));
 }
 

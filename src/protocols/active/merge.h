@@ -42,8 +42,8 @@ class Merge {
     // If there are answers, the section was truncated after the write that needs them.
     Answers answers{};
   };
-  // Whether expiries may be answered (expiry.h). The answers must then run before further merges.
-  bool answers_expiries = false;
+  // Whether answers run before further merges, and whether they may include revivals (expiry.h).
+  bool may_answer = false, may_revive = false;
   // Merges the last section of the journal. `had` is what this site had before that section, in all
   // its slots. If `out` is null, as on a replica, no commands are run.
   Taken take_last(const Progress& had, Block* out, bool may_be_busy);
@@ -73,7 +73,7 @@ class Merge {
     Journal::Window window;
     bool lacks;  // the section's author had not seen all of the journal
     std::optional<Cover> cover{};
-    bool answers_expiries = false;
+    bool may_answer = false, may_revive = false;
     Taken taken{};
   };
   enum class Handling : std::uint8_t { done, as_it_is, as_it_is_or_merged };
@@ -92,8 +92,7 @@ class Merge {
   void merge(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   // merge_expiry.cc
-  std::optional<Lifetime> expired_before(const Write& write, const Run& run) const;
-  bool expire_first(Run& run) const;
+  std::string expiries_before(const Write& write, const Run& run) const;
   static bool is_early(const Write& write, const Edit& expiry, const Run& run);
   static bool revive(const Write& write, const KeyHistory* history, Run& run);
   Handling take_local(const Write& write, const Run& run, bool is_indexed);

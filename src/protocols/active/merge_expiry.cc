@@ -50,45 +50,34 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
   return has_removed ? (out.run_all(write.database, write.raw), Handling::done) : otherwise;
 }
 
-// A write that begins a key or field anew must not give its lifetime to data that have expired here
-// and that its author never had. Returns those data, which must be removed first.
-std::optional<Lifetime> Merge::expired_before(const Write& write, const Run& run) const {
-  if (!run.answers_expiries || !run.lacks || write.note || write.words.size() < 2)
-    return std::nullopt;
-  const bool is_set = write.name == short_name("set");
-  const Beginning marked = beginning_in(write.words[0]);
-  const std::size_t word = write.keys().first;
-  if (word == 0 || (!is_set && marked == Beginning::none && write.name != short_name("hset")))
-    return std::nullopt;
-  const Bytes key = write.words[word];
-  const UnixMs now = run.out->data().now();
-  const store::Entry* const entry = run.out->data().find(write.database, key);
-  if (entry == nullptr) return std::nullopt;
-  std::optional<Lifetime> expired;
-  if (entry->is_expired(now)) {
-    if (is_set || marked == Beginning::key) expired = {key};
-  } else if (type_of(*entry) == Type::hash &&
-             has_passed(values::HashView(entry->body()).soonest_expiry(), now)) {
-    const Edit edit = read_edit(write, word);
-    for (const Edit::Cell& cell : edit.cells)
-      if (const Lifetime field{key, cell.name};
-          edit.type == Type::hash && has_passed(field.deadline_in(entry).value_or(kNoExpiry), now))
-        expired = field;
-  }
-  if (!expired || waiting_.contains({write.database, std::string(key)})) return std::nullopt;
-  return has_seen_all(write, key, run) ? std::nullopt : expired;
-}
-
-// Returns true if the section must wait for an expiry, which is then the answer.
-bool Merge::expire_first(Run& run) const {
-  if (!run.answers_expiries || !run.lacks) return false;
-  Writes writes(run.section);
-  const Write* const first = writes.next();
-  const auto expired = first != nullptr ? expired_before(*first, run) : std::nullopt;
-  if (!expired) return false;
-  const store::Entry* const entry = run.out->data().find(first->database, expired->key);
-  run.taken.answers.emplace_back(first->database, expired->expiry_command(*expired->deadline_in(entry)));
-  return run.taken.is_busy = true;
+// A write that ends or begins a key or field leaves what its author had not seen. If those data have
+// expired here, they must not get a new lifetime. Returns the expiries that remove them first.
+std::string Merge::expiries_before(const Write& write, const Run& run) const {
+  const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
+  if (!run.may_answer || !run.lacks || word == 0) return "";
+  const store::Entry* const entry = run.out->data().find(write.database, write.words[word]);
+  const bool is_hash = entry != nullptr && type_of(*entry) == Type::hash;
+  if (entry == nullptr ||
+      (!entry->has_expiry() &&
+       (!is_hash || values::HashView(entry->body()).soonest_expiry() == kNoExpiry)))
+    return "";
+  const Edit edit = read_edit(write, word);
+  // The author's clock may be slightly ahead.
+  const UnixMs now = std::max(run.out->data().now(), edit.expired_at.value_or(0) + 1);
+  std::string expiries;
+  const auto expire = [&](const Lifetime& lifetime) {
+    if (const UnixMs deadline = lifetime.deadline_in(entry).value_or(kNoExpiry);
+        has_passed(deadline, now))
+      expiries += lifetime.expiry_command(deadline);
+  };
+  if (edit.begins_key || (edit.is_expiry && edit.removes_key())) expire({edit.key});
+  if (is_hash && expiries.empty() && edit.type == Type::hash &&
+      (edit.begins_cells || edit.is_expiry))
+    for (const Edit::Cell& cell : edit.cells) expire({edit.key, cell.name});
+  return expiries.empty() || waiting_.contains({write.database, std::string(edit.key)}) ||
+                 has_seen_all(write, edit.key, run)
+             ? ""
+             : expiries;
 }
 
 // A site whose clock is ahead must not end a lifetime for the others merely to free its memory, as
@@ -124,13 +113,13 @@ bool Merge::revive(const Write& write, const KeyHistory* history, Run& run) {
       !(deadline == edit.expired_at && is_early(write, edit, run)))
     return false;
   const bool is_repeated = history != nullptr && !lifetime.field && history->is_revived_behind(by);
-  if (is_repeated ? entry->memory_bytes(kSamples) > kRepeatedBytesMax : !run.answers_expiries) {
+  if (is_repeated ? entry->memory_bytes(kSamples) > kRepeatedBytesMax : !run.may_revive) {
     if (!is_repeated) data.set_aside(write.database, lifetime.value_in(*entry));
     data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain,
                       write.database, std::string(edit.key), std::string(lifetime.field.value_or(""))});
     return false;
   }
-  if (!run.answers_expiries) return false;
+  if (!run.may_revive) return false;
   run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
   return true;
 }

@@ -23,10 +23,10 @@ void add_outcome(Block& outcome, Block& out) {
 
 }  // namespace
 
-// Data that the absent sites never had need not be kept. The site that has begun them ends them for
-// all. The fields of a hash that clients write here would be restored and parked again and again.
+// What a client of this site has written must end in all sites, which may have merged it with data
+// that live longer. If another site has begun the key without the absent ones, it sees to that.
 Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key, bool is_field) {
+                     Bytes key) {
   Journal::Ref ref = journal.last_of(database, key);
   for (int left = 8; left > 0 && ref != 0 && journal.is_kept(ref); --left) {
     const Section section = journal.at(journal.number_of(ref));
@@ -35,11 +35,11 @@ Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence,
     const std::size_t word = write.keys().first;
     if (word == 0 || write.words[word] != key) continue;
     const Edit edit = read_edit(write, word);
-    if (is_field && section.site == site && edit.is_by_client()) return Expiry::shared;
-    if (absence.sites.empty() || section.time <= absence.since ||
-        std::ranges::count(absence.sites, section.site) > 0)
-      break;
-    if (edit.begins_key) return section.site == site ? Expiry::shared : Expiry::final;
+    if (section.site == site && edit.is_by_client()) return Expiry::shared;
+    if (!edit.begins_key) continue;
+    const bool is_unshared = !absence.sites.empty() && section.time > absence.since &&
+                             std::ranges::count(absence.sites, section.site) == 0;
+    return is_unshared ? Expiry::final : Expiry::parking;
   }
   return Expiry::parking;
 }

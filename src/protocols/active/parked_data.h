@@ -21,7 +21,7 @@ struct Absence {
 // Returns how this site logs an expiry that no client has caused, and that is not final by its
 // deadline. Only the last few writes to the key that are in the index are searched.
 Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key, bool is_field);
+                     Bytes key);
 
 class ParkedData {
  public:

@@ -31,9 +31,9 @@ class TestSite final : public Data {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
-    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key, bool is_field) {
+    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key) {
       (void)site_->index_some(SIZE_MAX);
-      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key, is_field);
+      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key);
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {

@@ -134,7 +134,8 @@ std::optional<Position> Site::take_part(const Section& part, Block& out) {
   if (!merge_.parked().restore_for(part, out)) return std::nullopt;
   journal_.append(part);
   Block outcome(out.data());
-  merge_.answers_expiries = may_revive && postponed == nullptr;
+  merge_.may_answer = postponed == nullptr;
+  merge_.may_revive = may_revive;
   Merge::Taken taken = merge_.take_last(has_, &outcome, true);
   if (taken.is_busy) {
     journal_.drop_last();
