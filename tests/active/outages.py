@@ -38,7 +38,7 @@ class Story:
         self.nodes, self.rng, self.names = nodes, random.Random(seed), names
         self.sites = Sites(nodes, names, active_catch_up_timeout=200, shutdown_timeout=1,
                            repl_diskless_sync_delay=0, **settings)
-        self.twin = PlainTwin(nodes.banyan())
+        self.twin = PlainTwin(nodes.banyan(enable_debug_command="yes"))
         # A site keeps expired data for a site whose version it has not recorded yet.
         wait_until(lambda: all(f"+peer-online {other}" in self[name].log()
                                for name, other in self.sites.doors), "the sites have met", WAIT_S)
@@ -111,15 +111,15 @@ class Story:
     def share_keys(self) -> int:
         """Returns the lifetime of the keys. A busy machine needs a longer one, because half of it
         must be left for the renewals."""
-        lifetime_ms = 400 + 200 * len(self.names)
-        while True:
+        for doublings in range(6):
+            lifetime_ms = (400 + 200 * len(self.names)) << doublings
             self.twin.add_deadline(lifetime_ms)
             self.write_first()
             self.wait_delivered()
             if any(ms > now_ms() + lifetime_ms // 2 for ms in self.twin.pending_ms()):
                 return lifetime_ms
             self.twin.pass_deadline()
-            lifetime_ms = min(2 * lifetime_ms, 20_000)
+        raise AssertionError(f"the sites cannot share some keys within {lifetime_ms // 2} ms")
 
     def outage(self, isolated: str | None, *troubles: Callable[[], None],
                is_freed: bool = True) -> None:

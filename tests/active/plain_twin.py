@@ -4,7 +4,7 @@ import time
 from collections import defaultdict
 from typing import Any
 
-from active.random_writes import FAR_MS, Command
+from active.random_writes import FAR_MS, FIELDS, Command
 from lib.nodes import Node
 from lib.resp import Client
 from lib.wait import wait_until
@@ -71,7 +71,8 @@ def states_of(node: Node) -> dict[str, State]:
             tuple(key if word == "K" else word for word in READS.get(kind, "DUMP K").split())
             for key, kind in zip(keys, kinds)])
         return {key: {"type": kind, **value_state(client, key, kind, value), "lifetime": moment}
-                for key, kind, value, moment in zip(keys, kinds, values, moments)}
+                for key, kind, value, moment in zip(keys, kinds, values, moments)
+                if kind != "none" and (kind, value) != ("hash", [])}
 
 
 def short(value: object, length: int = 300) -> str:
@@ -113,8 +114,24 @@ class PlainTwin:
     def present(self) -> set[str]:
         return {key.decode() for key in self.plain.call("KEYS", "*")}
 
+    def without_races(self, site: Node, commands: list[Command], keys: set[str]) -> list[Command]:
+        """As in Redis, a hash keeps its lifetime and type until its expired fields are deleted,
+        which a server does when it likes. The plain server does it now. If the site has not, the
+        commands that would show this are left out."""
+        with Client(site.port, timeout_s=60) as one, Client(self.plain.port, timeout_s=60) as two:
+            two.pipeline([("HMGET", key, *FIELDS) for key in keys])
+            kinds = one.pipeline([("TYPE", key) for key in keys])
+            hashes = [key for key, kind in zip(keys, kinds) if kind == "hash"]
+            digests = [each.call("DEBUG", "DIGEST-VALUE", "", *hashes)[1:] for each in (one, two)]
+            lingering = {key for key, its, right in zip(hashes, *digests) if its != right}
+            emptied = {key for key in lingering if two.call("EXISTS", key) == 0}
+        return [words for words in commands if not (
+            lingering if words[0] in ("HDEL", "HGETDEL", "RENAME", "COPY") else emptied
+        ).intersection(words)]
+
     def send(self, site: Node, commands: list[Command], keys: set[str]) -> None:
         """`keys` has all keys that the commands may write."""
+        commands = self.without_races(site, commands, keys)
         with Client(site.port, timeout_s=60) as one, Client(self.plain.port, timeout_s=60) as two:
             replies = one.pipeline(commands)
             commands = [("SREM", words[1], "", *(each.decode() for each in reply))

@@ -6,6 +6,7 @@ import re
 
 Command = tuple[str, ...]
 FAR_MS = 4_000_000_000_000
+FIELDS = ("f0", "f1", "f2", "f3")  # all that a hash can have
 LARGE = "0123456789abcdef" * 70_000  # more than 1 MB
 
 # For each family, the commands that create a key, and then those that change it. K is the key and O

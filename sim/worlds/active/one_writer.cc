@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/number.h"
+#include "data/values/hash_value.h"
 #include "node/active/active_site.h"
 #include "resp/request_writer.h"
 #include "sim/worlds/server_node.h"
@@ -54,6 +55,21 @@ constexpr WriteFamily kWriteFamilies[] = {
 constexpr Bytes kChangesOfAnyType =
     "PEXPIREAT k f; PEXPIREAT k f; PEXPIREAT k f GT; PEXPIREAT k t; PEXPIREAT k s; PERSIST k;"
     "PEXPIREAT k s GT; PEXPIREAT k t LT; PEXPIREAT k t NX; DEL k; RENAME k o; COPY o k REPLACE";
+
+// As in Redis, a hash keeps its lifetime and type until its expired fields are deleted, which a
+// server does when it likes. The client avoids the commands that would show when its site does.
+enum class ExpiredFields : std::uint8_t { none, some, all };
+ExpiredFields expired_fields_of(const store::Entry* entry, UnixMs now) {
+  if (entry == nullptr || entry->type() != values::Type::hash || entry->is_expired(now))
+    return ExpiredFields::none;
+  const values::HashView hash(entry->body());
+  std::uint64_t count = 0;
+  hash.for_each([&](const values::HashField& field) {
+    if (field.expiry != kNoExpiry && field.expiry < now) ++count;
+  });
+  if (count == 0) return ExpiredFields::none;
+  return count < hash.size() ? ExpiredFields::some : ExpiredFields::all;
+}
 
 void send_words(Client& client, const active::TestWords& words) {
   std::string command;
@@ -137,7 +153,7 @@ void OneWriter::fill(active::TestWords words, Key& key, Transaction& into) {
     if (word == "k")
       word = key.name;
     else if (word == "o")
-      word = keys_[static_cast<std::size_t>(&key - keys_.data()) ^ 1U].name;
+      word = sibling_of(key).name;
     else if (word == "n" || word == "m")
       word = std::to_string(rng_.below(word == "n" ? 100 : 3));
     else if (word == "i")
@@ -156,10 +172,17 @@ void OneWriter::fill(active::TestWords words, Key& key, Transaction& into) {
 void OneWriter::draw(server::Server& server, Transaction& into) {
   Key& key = keys_[rng_.below(keys_.size())];
   const store::Entry* const entry = server.active_site().data().find(0, key.name);
+  const ExpiredFields expired = expired_fields_of(entry, into.sent_at);
+  if (expired == ExpiredFields::all) return;
   if (entry != nullptr && !entry->is_expired(into.sent_at)) {
     const auto all = active::commands_in(rng_.chance(0.45) ? kChangesOfAnyType
                                                            : kWriteFamilies[key.family].changes);
-    return fill(all[rng_.below(all.size())], key, into);
+    const active::TestWords& words = all[rng_.below(all.size())];
+    const store::Entry* const other = server.active_site().data().find(0, sibling_of(key).name);
+    const bool names_other = std::ranges::count(words, "o") > 0;
+    if (expired != ExpiredFields::none && (names_other || words[0] == "HDEL")) return;
+    if (names_other && expired_fields_of(other, into.sent_at) != ExpiredFields::none) return;
+    return fill(words, key, into);
   }
   if (rng_.chance(0.2)) key.family = rng_.below(std::size(kWriteFamilies));
   if (rng_.chance(0.5)) key.last_id = 0;
@@ -226,9 +249,11 @@ void OneWriter::on_loss(server::Server* successor) {
 
 void OneWriter::advance_plain_clock(UnixMs to) {
   const UnixMs now = plain_world_.clock(plain_).unix_ms(plain_world_.now());
-  if (to / 1000 > now / 1000)
+  if (to / 1000 > now / 1000) {
     plain_world_.jump_wall(plain_, std::chrono::milliseconds(to / 1000 * 1000 + 100 - now));
-  plain_world_.run_for(1ms);
+    for (const Key& key : keys_)  // this deletes the expired fields
+      reply_to(plain_world_, plain_client_, {"HMGET", key.name, "0", "1", "2"});
+  }
   CHECK(plain_world_.clock(plain_).unix_ms(plain_world_.now()) / 1000 == to / 1000);
 }
 

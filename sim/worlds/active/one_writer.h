@@ -55,6 +55,9 @@ class OneWriter {
   using Content = std::map<std::string, std::string>;
 
   std::uint64_t last_in(server::Server& server) const;
+  const Key& sibling_of(const Key& key) const {
+    return keys_[static_cast<std::size_t>(&key - keys_.data()) ^ 1U];
+  }
   void draw(server::Server& server, Transaction& into);
   void fill(active::TestWords words, Key& key, Transaction& into);
   void take_replies();
