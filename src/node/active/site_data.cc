@@ -24,6 +24,11 @@ SiteData::SiteData(Node& node)
   // This session expires nothing, because each expiry arrives as a separate write.
   session_.imports_slots = true;
   rules_.set_unlogged(session_);
+  rules_.is_at_home = [this](Bytes key) {
+    const config::ActiveSite& settings = node_.settings().replication.active;
+    const config::ActiveSite::Home* const home = home_of(settings, key);
+    return home != nullptr && home->site == settings.name;
+  };
   for (const auto& worker : node.workers()) worker->dispatcher().context().site = &rules_;
   node.log_history().set_observer(*this);
   on_snapshot(nullptr);

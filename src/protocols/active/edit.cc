@@ -12,8 +12,11 @@ namespace banyan::active {
 
 namespace {
 
+constexpr Rule kWithoutRule{.names = "", .action = Action::change};
+
 FoundRule reading_of(const Write& write) {
   const FoundRule found = find_rule(lower(write.words[0]));
+  if (found.rule == nullptr && write.keys().first == 1) return {&kWithoutRule, Type::filter};
   const bool is_read = found.rule != nullptr && found.rule->action != Action::none;
   return is_read && write.words.size() >= found.rule->words_min ? found : FoundRule();
 }
@@ -73,6 +76,8 @@ bool is_list_write(const Write& write) {
   const bool may_revive = rule->action == Action::deadline && write.note;
   return (may_revive ? read_edit(write, 1).type : type) == Type::list;
 }
+
+bool needs_home(const Write& write) { return reading_of(write).rule == &kWithoutRule; }
 
 bool is_obeyed(const Write& write) {
   // Sentinels discover each other through this channel, and the Sentinels of two sites must stay

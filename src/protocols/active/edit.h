@@ -24,7 +24,7 @@ enum class Type : std::uint8_t {
   vector_set,
   list,
   stream,
-  filter,
+  filter,  // also stands for the types without rules
   document,
   string
 };
@@ -82,6 +82,7 @@ struct Edit {
 // `word` is the index of one of the keys that Write::keys() describes.
 Edit read_edit(const Write& write, std::size_t word);
 bool is_list_write(const Write& write);
+bool needs_home(const Write& write);  // its command has no rule (types/without_rules.cc)
 // Returns true if a site runs this kind of write when it comes from another site.
 bool is_obeyed(const Write& write);
 

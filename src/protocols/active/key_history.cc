@@ -268,6 +268,10 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
         return !(commutes && kind.first == edit.change) && !by.has_seen(kind.second);
       }))
     found.repairs.emplace_back(name);
+  if (edit.type == Type::filter && needs_home(write) &&
+      !(by.has_seen(cell.changed[edit.change]) && by.has_seen(cell.resets) &&
+        by.has_seen(client_removals_)))
+    report_conflict(Conflict::Kind::uncertain, {name, write.words[0]}, by.site, found);
   cell.changed[edit.change].add(by.dot);
   // A write may name a field twice.
   const Order order{by.dot.writer, by.dot.position};

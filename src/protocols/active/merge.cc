@@ -43,7 +43,12 @@ std::string deadline_command(Bytes key, const store::Entry* entry) {
 bool run_unchanged(const Write& write, Bytes site, Block& out) {
   Data& data = out.data();
   const std::optional<DocumentEdit> edit = DocumentEdit::of(write);
-  if (!edit) return is_obeyed(write) && data.run(write.database, write.words);
+  if (!edit && is_obeyed(write) && data.run(write.database, write.words)) return true;
+  if (needs_home(write))  // this site may run a version that lacks the command
+    data.on_conflict({Conflict::Kind::uncertain, write.database, std::string(write.words[1]), "",
+                      std::string(write.words[0].substr(0, Conflict::kLostBytesMax)),
+                      std::string(site)});
+  if (!edit) return false;
   const auto command = edit->command_for(data.find(write.database, write.words[1]));
   if (command && *command != write.words) return out.run(write.database, *command), false;
   if (command && data.run(write.database, write.words)) return true;

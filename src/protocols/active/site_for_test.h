@@ -23,11 +23,13 @@ class TestSite final : public Data {
   }
 
   // Only one whose keys lie `by_slot` can copy, or be copied.
-  TestSite(unsigned number, const std::vector<std::string>& names, bool by_slot = false)
+  TestSite(unsigned number, const std::vector<std::string>& names, bool by_slot = false,
+           const commands::Registry& known = registry())
       : names_(names),
         number_(number),
         keyspace_({.databases = 2, .secret = {1, 2}, .by_slot = by_slot}),
-        rules_(registry(), [](Bytes) {}) {
+        registry_(known),
+        rules_(known, [](Bytes) {}) {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
@@ -60,6 +62,7 @@ class TestSite final : public Data {
 
   Site& site() { return *site_; }
   LifetimeLog& lifetimes() { return rules_.lifetimes(); }
+  Rules& rules() { return rules_; }
   Peers& peers() { return *peers_; }
   std::vector<Section> sections() const {
     std::vector<Section> all;
@@ -265,7 +268,7 @@ class TestSite final : public Data {
   }
 
   std::pair<bool, std::string> invoke(commands::Session& session, std::span<const Bytes> words) {
-    const commands::Found found = registry().resolve(words);
+    const commands::Found found = registry_.resolve(words);
     context_.effects.begin(true);
     if (found.spec == nullptr || found.spec->run == nullptr ||
         !found.spec->arity.accepts(words.size()))
@@ -289,7 +292,7 @@ class TestSite final : public Data {
                         .session = session,
                         .db = commands::Database(context_, session.database),
                         .reply = reply,
-                        .registry = registry(),
+                        .registry = registry_,
                         .string_bytes_max = 1 << 20};
     const Result<> result = rules_.run(call, found.id);
     return {result.has_value(), result ? output.text() : "-" + result.error().reply_line()};
@@ -303,6 +306,7 @@ class TestSite final : public Data {
   store::Keyspace keyspace_;
   commands::Context context_{.keyspace = keyspace_, .rng = Rng(1), .now = 1'700'000'000'000};
   commands::Session client_{.authenticated = true}, merging_{.authenticated = true};
+  const commands::Registry& registry_;
   Rules rules_;
   const std::shared_ptr<Shelf> shelf_ = std::make_shared<Shelf>();
   std::unique_ptr<Site> site_, replica_;
@@ -311,10 +315,11 @@ class TestSite final : public Data {
 
 class TestSites : public std::deque<TestSite> {
  public:
-  explicit TestSites(unsigned count, bool by_slot = false) {
+  explicit TestSites(unsigned count, bool by_slot = false,
+                     const commands::Registry& known = TestSite::registry()) {
     std::vector<std::string> names;
     for (unsigned i = 0; i < count; ++i) names.emplace_back(1, static_cast<char>('a' + i));
-    for (unsigned i = 0; i < count; ++i) emplace_back(i, names, by_slot);
+    for (unsigned i = 0; i < count; ++i) emplace_back(i, names, by_slot, known);
   }
   void advance(UnixMs ms) {
     for (TestSite& site : *this) site.clock() += ms;

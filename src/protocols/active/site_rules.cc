@@ -26,9 +26,12 @@ Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_l
     const commands::CommandSpec& spec = registry.by_id(id);
     const Rule* const rule = find_rule(spec.name).rule;
     const bool writes = has(spec.flags, commands::Flag::write);
-    forms_.push_back(rule != nullptr ? rule->form : writes ? write_whole : nullptr);
-    traits_.push_back(LifetimeLog::Traits::of(spec, forms_.back() == write_whole));
+    forms_.push_back(rule != nullptr ? rule->form : writes ? write_at_home : nullptr);
+    traits_.push_back(LifetimeLog::Traits::of(spec, rule == nullptr || rule->form == write_whole));
   }
+  for (const values::Type type : values::kOpaqueTypes)
+    if (find_rule(lower(describe(type).command)).rule == nullptr)
+      types_without_rules.push_back(type);
 }
 
 Result<> Rules::run(Call& call, std::size_t id) const {
@@ -48,6 +51,8 @@ void Rules::before_expiry(commands::Context& context, unsigned database, const s
 }
 
 Result<> Rules::run_unlogged(Call& call, Form form) const {
+  if (!has(call.spec.flags, commands::Flag::write) && find_rule(call.spec.name).rule == nullptr)
+    return fail("another site cannot send this command");
   commands::Effects& effects = call.effects();
   effects.begin(captured_ != nullptr);
   if (captured_ == nullptr) return call.spec.run(call);

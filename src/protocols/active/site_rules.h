@@ -21,6 +21,10 @@ class Rules final : public commands::SiteRules {
   // `on_lock` is called, on any worker, for a SET NX with an expiry time, which may be a lock.
   Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
 
+  // Returns true if this site is the home of the key. Any worker calls it.
+  std::function<bool(Bytes key)> is_at_home;
+  std::vector<values::Type> types_without_rules;
+
   void set_site_number(unsigned number);
   // Call this if another site may have the same number. Until the number is set again, the sequence
   // numbers of new entries are large, and also depend on the name of this site.
@@ -37,6 +41,9 @@ class Rules final : public commands::SiteRules {
 
   // For the forms.
   using Form = Result<> (*)(commands::Call&, const Rules&);
+  // These refuse a client's write if the key needs a home here (types/without_rules.cc).
+  Result<> check_home(const commands::Call& call, Bytes key, Bytes what) const;
+  Result<> check_copied_value(commands::Call& call) const;
   void on_lock(Bytes key) const { on_lock_(key); }
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
   std::uint64_t sequence_remainder() const { return sequence_remainder_; }

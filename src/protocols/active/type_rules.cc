@@ -28,12 +28,12 @@ constexpr Rule kKeyCommands[] = {
     {"pexpireat", if_changed<log_deadline>, Action::deadline, 3, read_deadline},
     {"persist", nullptr, Action::deadline, 2, read_deadline},
     {"copy move rename renamenx restore-asking sort trimslots", write_whole},
-    {"swapdb",
-     [](Call&, auto&) -> Result<> { return fail("SWAPDB is not allowed on an active site"); }},
     {"cluster|flushslot flushall flushdb migrate"},
     {"function|delete function|flush function|load function|restore"},
     {"ft._merge ft._purge ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.drop"},
-    {"ft.dropindex"}};
+    {"ft.dropindex"},
+    {"swapdb", write_at_home},                     // has no key, and is therefore refused
+    {"cluster folded himport publish spublish"}};  // must not count as writes without a rule
 
 constexpr TypeRules kKeyRules{Type::string, kKeyCommands};
 
@@ -159,7 +159,8 @@ void log_whole(Call& call, unsigned database, const store::Key& key) {
   if (is_other) call.effects().instead({"SELECT", std::to_string(call.db.number())});
 }
 
-Result<> write_whole(Call& call, const Rules&) {
+Result<> write_whole(Call& call, const Rules& rules) {
+  TRY_DO(rules.check_copied_value(call));
   TRY(const bool has_changed, changes(call));
   if (!has_changed) return {};
   call.effects().take_back();

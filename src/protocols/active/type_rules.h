@@ -67,8 +67,9 @@ Result<> if_changed(Call& call, const Rules&) {
 }
 Result<> shrink(Call& call, const Rules&);
 Result<> add_members(Call& call, const Rules&);
-Result<> add_real(Call& call, const Rules&);     // logs the increment instead of the sum
-Result<> write_whole(Call& call, const Rules&);  // logs the resulting values of the keys
+Result<> add_real(Call& call, const Rules&);       // logs the increment instead of the sum
+Result<> write_whole(Call& call, const Rules&);    // logs the resulting values of the keys
+Result<> write_at_home(Call& call, const Rules&);  // for all write commands without a rule
 void read_names(Edit& edit, Rest rest, const Write&);
 
 // For vector sets: the form in the value of a cell, and a put that returns the removals it has

@@ -149,6 +149,7 @@ class KeyReplay {
   bool can_run_steps() {
     return std::ranges::all_of(steps_, [&](const Step& step) {
       const Parsed each(step);
+      if (key_.is_contested() && needs_home(each.write)) return false;
       adds_entries_ = adds_entries_ || each.edit.type == Type::stream;
       needs_elements_ =
           needs_elements_ || each.is_by_index() || each.write.name == short_name("linsert");
