@@ -9,6 +9,7 @@
 #include "data/persist/owned_entry.h"
 #include "data/store/keyspace.h"
 #include "data/values/stream_id.h"
+#include "data/vector_sets/form.h"
 #include "protocols/active/edit.h"
 
 namespace banyan::values {
@@ -101,6 +102,11 @@ std::string whole_commands(Bytes key, const store::Entry* entry);
 // Describes what sites must agree on in a stream besides its entries: its groups, their positions,
 // and the consumer of each pending entry that exists. The result is empty for other types.
 std::string groups_text(const store::Entry& entry);
+
+// For vector sets: the form in the value of a cell, and a put that returns the removals it has
+// cost.
+vector_sets::Form form_in(Bytes value);
+std::string put_element(unsigned database, Bytes key, const Edit::Cell& cell, Block& out);
 
 inline values::StreamId stream_id_in(Bytes text) {
   return values::parse_stream_id(text, 0).value_or(values::StreamId());

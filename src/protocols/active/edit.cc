@@ -1,24 +1,42 @@
 #include "protocols/active/edit.h"
 
+#include <unordered_map>
+
 #include "base/hash.h"
 #include "base/number.h"
 #include "base/take_until.h"
 #include "data/store/entry.h"
 #include "protocols/active/lifetime_marks.h"
-#include "protocols/active/type_rules.h"
 #include "resp/by_server.h"
 
 namespace banyan::active {
 
 namespace {
 
+using Action = Edit::Action;
+
+// In the order of Type.
+constexpr std::array kRulesOfTypes{&kSetRules,    &kHashRules,   &kSortedSetRules, &kVectorSetRules,
+                                   &kListRules,   &kStreamRules, &kFilterRules,    &kDocumentRules,
+                                   &kStringRules, &kKeyRules};
+
+const TypeRules& rules_of(Type type) { return *kRulesOfTypes[std::to_underlying(type)]; }
+
+Command fill_in(Bytes pattern, Bytes key, const Edit::Cell& cell) {
+  Command words{take_until(pattern, ' '), key};
+  while (!pattern.empty()) {
+    const Bytes word = take_until(pattern, ' ');
+    words.push_back(word == "name" ? cell.name : word == "value" ? cell.value : word);
+  }
+  return words;
+}
+
 constexpr Rule kWithoutRule{.names = "", .action = Action::change};
 
-FoundRule reading_of(const Write& write) {
-  const FoundRule found = find_rule(lower(write.words[0]));
-  if (found.rule == nullptr && write.keys().first == 1) return {&kWithoutRule, Type::filter};
-  const bool is_read = found.rule != nullptr && found.rule->action != Action::none;
-  return is_read && write.words.size() >= found.rule->words_min ? found : FoundRule();
+const Rule* reading_of(const Write& write) {
+  const Rule* const rule = find_rule(lower(write.words[0]));
+  if (rule == nullptr) return write.keys().first == 1 ? &kWithoutRule : nullptr;
+  return rule->action != Action::none && write.words.size() >= rule->words_min ? rule : nullptr;
 }
 
 void read_lifetime(const Write& write, Edit& edit) {
@@ -51,9 +69,10 @@ Type type_of(const store::Entry& entry) {
 }
 
 Edit read_edit(const Write& write, std::size_t word) {
-  const auto [rule, type] = reading_of(write);
+  const Rule* const rule = reading_of(write);
   if (rule == nullptr) return {};
-  Edit edit{.action = rule->action, .type = type, .key = write.words[word], .change = rule->change};
+  Edit edit{
+      .action = rule->action, .type = rule->type, .key = write.words[word], .change = rule->change};
   edit.cells.emplace_back();
   edit.is_expiry = (edit.action == Action::remove_key || write.name == short_name("hdel")) &&
                    resp::is_by_server(write.words[0]);
@@ -71,20 +90,20 @@ Edit read_edit(const Write& write, std::size_t word) {
 }
 
 bool is_list_write(const Write& write) {
-  const auto [rule, type] = reading_of(write);
+  const Rule* const rule = reading_of(write);
   if (rule == nullptr) return false;
   const bool may_revive = rule->action == Action::deadline && write.note;
-  return (may_revive ? read_edit(write, 1).type : type) == Type::list;
+  return (may_revive ? read_edit(write, 1).type : rule->type) == Type::list;
 }
 
-bool needs_home(const Write& write) { return reading_of(write).rule == &kWithoutRule; }
+bool needs_home(const Write& write) { return reading_of(write) == &kWithoutRule; }
 
 bool is_obeyed(const Write& write) {
   // Sentinels discover each other through this channel, and the Sentinels of two sites must stay
   // apart.
   if (write.is_message()) return write.words.size() > 1 && write.words[1] != "__sentinel__:hello";
   return write.is_flush() || write.is_function() || write.is_catalog() ||
-         reading_of(write).rule != nullptr;
+         reading_of(write) != nullptr;
 }
 
 std::uint64_t name_hash(Bytes text, std::uint64_t seed, bool has_length) {
@@ -98,6 +117,37 @@ Bytes library_in(const Command& words) {
   Bytes name = words.back().substr(words.back().find('=') + 1);
   name.remove_prefix(name.starts_with('"') || name.starts_with('\'') ? 1 : 0);
   return name.substr(0, name.find_first_of(" \t\r\n\"'"));
+}
+
+const Rule* find_rule(Bytes command) {
+  static const auto by_name = [] {
+    std::unordered_map<Bytes, Rule> all;
+    for (const TypeRules* const each : kRulesOfTypes)
+      for (Rule rule : each->commands)
+        for (rule.type = each->type; !rule.names.empty();)
+          CHECK(all.emplace(take_until(rule.names, ' '), rule).second);
+    return all;
+  }();
+  const auto found = by_name.find(command);
+  return found != by_name.end() ? &found->second : nullptr;
+}
+
+Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
+  const TypeRules& rules = rules_of(type);
+  return rules.special_put ? rules.special_put(key, cell.value) : fill_in(rules.put, key, cell);
+}
+
+Command remove_command(Type type, Bytes key, Bytes cell) {
+  return fill_in(rules_of(type).remove, key, {cell});
+}
+
+Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real) {
+  return fill_in(is_real ? rules_of(type).add_real : rules_of(type).add, key, cell);
+}
+
+std::string repair_command(const store::Entry& entry, Bytes cell) {
+  const auto repair = rules_of(type_of(entry)).repair;
+  return repair != nullptr ? repair(entry, cell) : "";
 }
 
 }  // namespace banyan::active

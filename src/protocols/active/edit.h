@@ -7,9 +7,13 @@
 // Threads      None; values, and views of the write.
 #pragma once
 
+#include "base/result.h"
 #include "base/time.h"
 #include "protocols/active/journal/section.h"
 
+namespace banyan::commands {
+class Call;
+}
 namespace banyan::store {
 class Entry;
 }
@@ -101,5 +105,33 @@ Command remove_command(Type type, Bytes key, Bytes cell);
 Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);
 // Returns the command that repeats the value of a cell, or an empty string if the cell is missing.
 std::string repair_command(const store::Entry& entry, Bytes cell);
+
+// How sites merge one type. Each file of types/ has the rules of its types. The *form* of a command
+// runs it for a client, and logs its effect so that it can be merged. The *reader* completes the
+// Edit of a logged write, which starts with one cell without a name.
+class Rules;
+using Rest = std::span<const Bytes>;  // the words after the key
+struct Rule {
+  Bytes names;  // of the commands, separated by spaces
+  Result<> (*form)(commands::Call&, const Rules&) = nullptr;  // null: as on any primary
+  Edit::Action action = Edit::Action::none;  // none if the log has other commands instead
+  std::size_t words_min = 3;
+  void (*reader)(Edit&, Rest, const Write&) = nullptr;
+  Change change = Change::other;
+  Type type = Type::filter;  // find_rule() takes it from the TypeRules
+};
+
+struct TypeRules {
+  Type type;
+  std::span<const Rule> commands;
+  // The commands above, without their key. "name" and "value" stand for those of the cell.
+  Bytes put{}, remove = "DEL", add{}, add_real{};
+  std::string (*repair)(const store::Entry& entry, Bytes cell) = nullptr;
+  Command (*special_put)(Bytes key, Bytes value) = nullptr;  // for a type without `put`
+};
+extern const TypeRules kKeyRules, kStringRules, kHashRules, kSetRules, kSortedSetRules, kListRules,
+    kStreamRules, kFilterRules, kDocumentRules, kVectorSetRules;
+// The name must be in lower case. Returns null if the command has no rule.
+const Rule* find_rule(Bytes command);
 
 }  // namespace banyan::active

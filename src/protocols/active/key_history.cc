@@ -259,6 +259,10 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
     std::erase_if(cell.deadlines, [&](const Changed& each) { return by.has_seen(each.dot); });
     return touch(name);
   }
+  if (edit.type == Type::filter && needs_home(write) &&
+      !(by.has_seen(cell.changed[edit.change]) && by.has_seen(cell.resets) &&
+        by.has_seen(client_removals_)))
+    report_conflict(Conflict::Kind::uncertain, {name, write.words[0]}, by.site, found);
   const bool commutes =
       edit.change == Change::sum || edit.change == Change::bit || edit.change == Change::items ||
       (edit.change == Change::range && ranges_.take(write, by)) ||
@@ -268,10 +272,6 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
         return !(commutes && kind.first == edit.change) && !by.has_seen(kind.second);
       }))
     found.repairs.emplace_back(name);
-  if (edit.type == Type::filter && needs_home(write) &&
-      !(by.has_seen(cell.changed[edit.change]) && by.has_seen(cell.resets) &&
-        by.has_seen(client_removals_)))
-    report_conflict(Conflict::Kind::uncertain, {name, write.words[0]}, by.site, found);
   cell.changed[edit.change].add(by.dot);
   // A write may name a field twice.
   const Order order{by.dot.writer, by.dot.position};

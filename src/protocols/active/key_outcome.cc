@@ -5,7 +5,6 @@
 
 #include "base/number.h"
 #include "protocols/active/key_history.h"
-#include "protocols/active/type_rules.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 

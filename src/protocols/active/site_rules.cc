@@ -1,10 +1,12 @@
 #include "protocols/active/site_rules.h"
 
 #include "base/crc.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/edit.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
+
+using commands::Call;
 
 void Rules::set_site_number(unsigned number) {
   sequence_remainder_ = number;
@@ -24,14 +26,13 @@ Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_l
     : on_lock_(std::move(on_lock)) {
   for (std::uint32_t id = 0; id < registry.id_count(); ++id) {
     const commands::CommandSpec& spec = registry.by_id(id);
-    const Rule* const rule = find_rule(spec.name).rule;
+    const Rule* const rule = find_rule(spec.name);
     const bool writes = has(spec.flags, commands::Flag::write);
     forms_.push_back(rule != nullptr ? rule->form : writes ? write_at_home : nullptr);
     traits_.push_back(LifetimeLog::Traits::of(spec, rule == nullptr || rule->form == write_whole));
   }
   for (const values::Type type : values::kOpaqueTypes)
-    if (find_rule(lower(describe(type).command)).rule == nullptr)
-      types_without_rules.push_back(type);
+    if (find_rule(lower(describe(type).command)) == nullptr) types_without_rules.push_back(type);
 }
 
 Result<> Rules::run(Call& call, std::size_t id) const {
@@ -51,7 +52,7 @@ void Rules::before_expiry(commands::Context& context, unsigned database, const s
 }
 
 Result<> Rules::run_unlogged(Call& call, Form form) const {
-  if (!has(call.spec.flags, commands::Flag::write) && find_rule(call.spec.name).rule == nullptr)
+  if (!has(call.spec.flags, commands::Flag::write) && find_rule(call.spec.name) == nullptr)
     return fail("another site cannot send this command");
   commands::Effects& effects = call.effects();
   effects.begin(captured_ != nullptr);

@@ -1,6 +1,6 @@
 // Rules: how commands run on an active site, so that their effects can be merged.
 //
-// What they do Each command runs through the form that its type gives it (type_rules.h). Expired
+// What they do Each command runs through the form that its type gives it (types/). Expired
 //              data are only hidden, except from a command that may create or delete them. The log
 //              shows where a lifetime begins or ends (lifetime_log.h).
 // Threads      Any worker may run commands. For the other calls, it must be alone on the node.
@@ -60,5 +60,10 @@ class Rules final : public commands::SiteRules {
   const commands::Session* unlogged_ = nullptr;
   std::string* captured_ = nullptr;
 };
+
+// Runs the handler, and returns true if it has changed any data.
+Result<bool> changes(commands::Call& call);
+Result<> write_whole(commands::Call& call, const Rules& rules);    // logs the values of the keys
+Result<> write_at_home(commands::Call& call, const Rules& rules);  // for writes without a rule
 
 }  // namespace banyan::active

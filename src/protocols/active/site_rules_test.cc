@@ -6,7 +6,6 @@
 
 #include "base/seeds_for_test.h"
 #include "protocols/active/site_for_test.h"
-#include "protocols/active/type_rules.h"
 #include "protocols/active/writes_for_test.h"
 #include "users/catalog/catalog.h"
 
@@ -167,7 +166,7 @@ TEST(WithoutRules, nothing_that_had_a_rule_needs_a_home) {
   std::size_t ruled = 0;
   for (std::uint32_t id = 0; id < all.id_count(); ++id)
     if (const commands::CommandSpec& spec = all.by_id(id); has(spec.flags, commands::Flag::write))
-      ruled += find_rule(spec.name).rule != nullptr ? 1 : 0;
+      ruled += find_rule(spec.name) != nullptr ? 1 : 0;
   EXPECT_GE(ruled, 177U);
   const Rules rules(all, {});
   for (const values::Type type : rules.types_without_rules)

@@ -2,7 +2,7 @@
 #include "commands/keys/dump_codec.h"
 #include "data/values/opaque_body.h"
 #include "protocols/active/lifetime_marks.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {

@@ -2,7 +2,7 @@
 #include "data/values/hash_value.h"
 #include "data/values/set.h"
 #include "data/values/sorted_set.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {
@@ -43,13 +43,14 @@ std::string repair_field(const store::Entry& entry, Bytes cell) {
 
 constexpr Rule kHashCommands[] = {
     {"hmset hset hsetnx", nullptr, Action::put, 4, read_pairs<0>},
-    {"hdel", shrink, Action::remove, 3, read_names},
+    {"hdel", if_changed<log_emptying>, Action::remove, 3, read_names},
     {"hincrby", nullptr, Action::change, 4, read_increment<0>, Change::sum},
     {"hincrbyfloat", add_real, Action::change, 4, read_increment<0>, Change::real_sum},
     {"hpersist", nullptr, Action::change, 5, read_field_deadline, Change::field_deadline},
-    {"hpexpireat", shrink, Action::change, 6, read_field_deadline, Change::field_deadline},
-    {"hsetex", shrink, Action::repair, 8, read_repair},
-    {"hexpire hexpireat hgetdel hgetex hpexpire", shrink},
+    {"hpexpireat", if_changed<log_emptying>, Action::change, 6, read_field_deadline,
+     Change::field_deadline},
+    {"hsetex", if_changed<log_emptying>, Action::repair, 8, read_repair},
+    {"hexpire hexpireat hgetdel hgetex hpexpire", if_changed<log_emptying>},
     {"himport|set", write_whole}};
 
 // The handler logs a pop of all members as DEL, which does not say what the client has received.
@@ -57,7 +58,7 @@ Result<> pop_members(Call& call, const Rules& rules) {
   const store::Entry* const entry = call.size() == 3 ? call.db.peek(call.key()) : nullptr;
   if (entry == nullptr || entry->type() != values::Type::set ||
       std::cmp_less(parse_int(call.arg(2)).value_or(0), values::Set::of(entry->body()).size()))
-    return shrink(call, rules);
+    return if_changed<log_emptying>(call, rules);
   Words words{"SREM", std::string(call.arg(1))};
   IntegerText room;
   values::Set::of(entry->body()).for_each([&](const auto& each) {
@@ -76,7 +77,7 @@ void log_move(Call& call) {
 }
 
 constexpr Rule kSetCommands[] = {{"sadd", add_members, Action::put, 3, read_names},
-                                 {"srem", shrink, Action::remove, 3, read_names},
+                                 {"srem", if_changed<log_emptying>, Action::remove, 3, read_names},
                                  {"spop", pop_members},
                                  {"smove", if_changed<log_move>},
                                  {"sdiffstore sinterstore sunionstore", write_whole}};
@@ -89,9 +90,9 @@ std::string repair_score(const store::Entry& entry, Bytes cell) {
 constexpr Rule kSortedSetCommands[] = {
     {"zadd", add_members, Action::put, 4, read_pairs<1>},
     {"zincrby", nullptr, Action::change, 4, read_increment<1>, Change::real_sum},
-    {"zrem", shrink, Action::remove, 3, read_names},
-    {"bzmpop bzpopmax bzpopmin zmpop zpopmax zpopmin", shrink},
-    {"zremrangebylex zremrangebyrank zremrangebyscore", shrink},
+    {"zrem", if_changed<log_emptying>, Action::remove, 3, read_names},
+    {"bzmpop bzpopmax bzpopmin zmpop zpopmax zpopmin", if_changed<log_emptying>},
+    {"zremrangebylex zremrangebyrank zremrangebyscore", if_changed<log_emptying>},
     {"zdiffstore zinterstore zrangestore zunionstore", write_whole},
     {"georadius georadiusbymember geosearchstore", write_whole},
     {"geoadd"}};

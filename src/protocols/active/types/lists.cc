@@ -1,7 +1,7 @@
 // Lists. They have no cells; list_history.h merges their writes. A change logs the former length.
 #include "commands/collections/list_handlers.h"
 #include "data/values/list.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {

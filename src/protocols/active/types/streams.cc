@@ -2,7 +2,7 @@
 // identifies its site, because its sequence number modulo eight is the site's number.
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {

@@ -1,5 +1,5 @@
 // Strings, which include counters, bitmaps and HyperLogLogs. A string is one cell.
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {

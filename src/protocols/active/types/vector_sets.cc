@@ -5,7 +5,7 @@
 // writes in another order may never hold both.
 #include "data/values/opaque_body.h"
 #include "data/vector_sets/exact_element.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {
@@ -34,7 +34,7 @@ void read_element(Edit& edit, Rest, const Write& write) {
 
 constexpr Rule kVectorSetCommands[] = {
     {"vadd", if_changed<log_element>, Action::put, 7, read_element},
-    {"vrem", shrink, Action::remove, 3, read_names},
+    {"vrem", if_changed<log_emptying>, Action::remove, 3, read_names},
     {"vsetattr", if_changed<log_element>}};
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "commands/keys.h"
 #include "data/persist/rdb_shape.h"
 #include "protocols/active/beginnings.h"
-#include "protocols/active/type_rules.h"
+#include "protocols/active/types/forms.h"
 
 namespace banyan::active {
 namespace {

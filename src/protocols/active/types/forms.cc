@@ -1,8 +1,6 @@
-#include "protocols/active/type_rules.h"
+// Also has the rules of the commands for keys of any type, and of those without keys.
+#include "protocols/active/types/forms.h"
 
-#include <unordered_map>
-
-#include "base/take_until.h"
 #include "commands/keys.h"
 #include "resp/by_server.h"
 
@@ -35,56 +33,9 @@ constexpr Rule kKeyCommands[] = {
     {"swapdb", write_at_home},                     // has no key, and is therefore refused
     {"cluster folded himport publish spublish"}};  // must not count as writes without a rule
 
-constexpr TypeRules kKeyRules{Type::string, kKeyCommands};
-
-// In the order of Type.
-constexpr std::array kRulesOfTypes{&kSetRules,    &kHashRules,   &kSortedSetRules, &kVectorSetRules,
-                                   &kListRules,   &kStreamRules, &kFilterRules,    &kDocumentRules,
-                                   &kStringRules, &kKeyRules};
-
-const TypeRules& rules_of(Type type) { return *kRulesOfTypes[std::to_underlying(type)]; }
-
-Command fill_in(Bytes pattern, Bytes key, const Edit::Cell& cell) {
-  Command words{take_until(pattern, ' '), key};
-  while (!pattern.empty()) {
-    const Bytes word = take_until(pattern, ' ');
-    words.push_back(word == "name" ? cell.name : word == "value" ? cell.value : word);
-  }
-  return words;
-}
-
 }  // namespace
 
-FoundRule find_rule(Bytes command) {
-  static const auto by_name = [] {
-    std::unordered_map<Bytes, FoundRule> all;
-    for (const TypeRules* const each : kRulesOfTypes)
-      for (const Rule& rule : each->commands)
-        for (Bytes names = rule.names; !names.empty();)
-          CHECK(all.emplace(take_until(names, ' '), FoundRule{&rule, each->type}).second);
-    return all;
-  }();
-  const auto found = by_name.find(command);
-  return found != by_name.end() ? found->second : FoundRule();
-}
-
-Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
-  const TypeRules& rules = rules_of(type);
-  return rules.special_put ? rules.special_put(key, cell.value) : fill_in(rules.put, key, cell);
-}
-
-Command remove_command(Type type, Bytes key, Bytes cell) {
-  return fill_in(rules_of(type).remove, key, {cell});
-}
-
-Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real) {
-  return fill_in(is_real ? rules_of(type).add_real : rules_of(type).add, key, cell);
-}
-
-std::string repair_command(const store::Entry& entry, Bytes cell) {
-  const auto repair = rules_of(type_of(entry)).repair;
-  return repair != nullptr ? repair(entry, cell) : "";
-}
+constexpr TypeRules kKeyRules{Type::string, kKeyCommands};
 
 bool has_word(const Call& call, std::size_t from, Bytes word) {
   return std::ranges::any_of(call.words.subspan(from), std::bind_front(equals_ignoring_case, word));
@@ -124,11 +75,8 @@ void log_if_gone(Call& call, Bytes key) {
   call.effects().instead({resp::kDeletionOfEmptied, key});
 }
 
-Result<> shrink(Call& call, const Rules&) {
-  TRY(const bool has_changed, changes(call));
-  if (const Words words = has_changed ? logged(call) : Words(); words.size() > 1)
-    log_if_gone(call, words[1]);
-  return {};
+void log_emptying(Call& call) {
+  if (const Words words = logged(call); words.size() > 1) log_if_gone(call, words[1]);
 }
 
 // The command is logged even if it changed nothing, because it must survive a concurrent write that
