@@ -109,6 +109,7 @@ void mark_beginning(Call& call, Beginning beginning) {
     const std::size_t word = write->keys().first;
     if (word == 0 || write->words[word] != call.keys.back().text) continue;
     const Bytes name = write->words[0];
+    if (read_edit(*write, word).removes_key()) break;  // it is logged as a whole value
     std::ranges::copy(marked_name(name, beginning), logged.begin() + (name.data() - logged.data()));
     break;
   }
@@ -117,13 +118,12 @@ void mark_beginning(Call& call, Beginning beginning) {
 
 }  // namespace
 
-LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec,
-                                            bool logs_whole_values) {
+LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
   const bool writes = has(spec.flags, commands::Flag::write);
   const bool sets = is_among(spec.name, " getset mset msetex msetnx psetex set setex setnx ");
   return {.writes = writes,
           .sets_string = sets,
-          .may_create = writes && !logs_whole_values && !sets &&
+          .may_create = writes && !sets &&
                         (has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove"),
           .may_delete = is_among(
               spec.name,

@@ -28,7 +28,7 @@ class LifetimeLog {
 
   struct Traits {
     bool writes = false, sets_string = false, may_create = false, may_delete = false;
-    static Traits of(const commands::CommandSpec& spec, bool logs_whole_values);
+    static Traits of(const commands::CommandSpec& spec);
   };
   // Exists while a write command runs.
   class Scope {

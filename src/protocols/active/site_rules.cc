@@ -9,8 +9,8 @@ namespace banyan::active {
 using commands::Call;
 
 void Rules::set_site_number(unsigned number) {
-  sequence_remainder_ = number;
-  sequence_step_ = kSitesMax;
+  sequence_remainder = number;
+  sequence_step = kSitesMax;
 }
 
 // A site that counts in steps of eight would need half a million entries in one millisecond to
@@ -18,18 +18,18 @@ void Rules::set_site_number(unsigned number) {
 void Rules::add_name_to_ids(Bytes name) {
   constexpr std::uint64_t kMarks = 1 << 19;
   const std::uint64_t mark = kMarks + crc64(0, name) % kMarks;
-  sequence_remainder_ = mark * kSitesMax + sequence_remainder_ % kSitesMax;
-  sequence_step_ = 2 * kMarks * kSitesMax;
+  sequence_remainder = mark * kSitesMax + sequence_remainder % kSitesMax;
+  sequence_step = 2 * kMarks * kSitesMax;
 }
 
-Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_lock)
-    : on_lock_(std::move(on_lock)) {
+Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> locking)
+    : on_lock(std::move(locking)) {
   for (std::uint32_t id = 0; id < registry.id_count(); ++id) {
     const commands::CommandSpec& spec = registry.by_id(id);
     const Rule* const rule = find_rule(spec.name);
     const bool writes = has(spec.flags, commands::Flag::write);
     forms_.push_back(rule != nullptr ? rule->form : writes ? write_at_home : nullptr);
-    traits_.push_back(LifetimeLog::Traits::of(spec, rule == nullptr || rule->form == write_whole));
+    traits_.push_back(LifetimeLog::Traits::of(spec));
   }
   for (const values::Type type : values::kOpaqueTypes)
     if (find_rule(lower(describe(type).command)) == nullptr) types_without_rules.push_back(type);

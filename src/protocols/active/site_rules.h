@@ -18,8 +18,8 @@ inline constexpr unsigned kSitesMax = 8;
 
 class Rules final : public commands::SiteRules {
  public:
-  // `on_lock` is called, on any worker, for a SET NX with an expiry time, which may be a lock.
-  Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
+  // `locking` is called, on any worker, for a SET NX with an expiry time, which may be a lock.
+  Rules(const commands::Registry& registry, std::function<void(Bytes key)> locking);
 
   // Returns true if this site is the home of the key. Any worker calls it.
   std::function<bool(Bytes key)> is_at_home;
@@ -44,19 +44,16 @@ class Rules final : public commands::SiteRules {
   // These refuse a client's write if the key needs a home here (types/without_rules.cc).
   Result<> check_home(const commands::Call& call, Bytes key, Bytes what) const;
   Result<> check_copied_value(commands::Call& call) const;
-  void on_lock(Bytes key) const { on_lock_(key); }
+  const std::function<void(Bytes key)> on_lock;
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
-  std::uint64_t sequence_remainder() const { return sequence_remainder_; }
-  std::uint64_t sequence_step() const { return sequence_step_; }
+  std::uint64_t sequence_remainder = 0, sequence_step = kSitesMax;
 
  private:
   Result<> run_unlogged(commands::Call& call, Form form) const;
 
   std::vector<Form> forms_;  // by command id; null if it is logged as on any primary
-  std::function<void(Bytes)> on_lock_;
   std::vector<LifetimeLog::Traits> traits_;  // by command id
   LifetimeLog lifetimes_;
-  std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;
   const commands::Session* unlogged_ = nullptr;
   std::string* captured_ = nullptr;
 };

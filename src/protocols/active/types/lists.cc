@@ -1,4 +1,5 @@
 // Lists. They have no cells; list_history.h merges their writes. A change logs the former length.
+#include "base/size.h"
 #include "commands/collections/list_handlers.h"
 #include "data/values/list.h"
 #include "protocols/active/types/forms.h"

@@ -79,10 +79,10 @@ Result<> add_stream_entry(Call& call, const Rules& rules) {
   if (!options.has_id) id.ms = std::max(last.ms, static_cast<std::uint64_t>(call.now()));
   Command words(call.words.begin(), call.words.end());
   std::optional<values::StreamId> own_id;
-  const std::uint64_t step = rules.sequence_step();
+  const std::uint64_t step = rules.sequence_step;
   if (!(options.has_id && options.has_seq) && last.seq < UINT64_MAX - step) {
     const std::uint64_t least = id.ms == last.ms ? last.seq + 1 : 0;
-    id.seq = least + (rules.sequence_remainder() + step - least % step) % step;
+    id.seq = least + (rules.sequence_remainder + step - least % step) % step;
     own_id = id;
   }
   TRY_DO(streams::add_entry(call, options, own_id));

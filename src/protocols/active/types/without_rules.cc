@@ -5,7 +5,6 @@
 
 #include "commands/keys.h"
 #include "data/persist/rdb_shape.h"
-#include "protocols/active/beginnings.h"
 #include "protocols/active/types/forms.h"
 
 namespace banyan::active {
@@ -51,12 +50,10 @@ Result<> write_at_home(Call& call, const Rules& rules) {
     if (!has(key.flags, commands::KeyFlag::ro))
       TRY_DO(rules.check_home(call, call.arg(key.word), name));
   if (keys.size() > 1 || keys[0].word != 1) return write_whole(call, rules);
-  const Beginning beginning = beginning_of(call);
   TRY(const bool has_changed, changes(call));
   const store::Entry* const entry = call.db.peek(call.key());
-  if (entry != nullptr && std::ranges::count(rules.types_without_rules, entry->type()) > 0) {
-    if (beginning != Beginning::none) mark_beginning(call, beginning);
-  } else if (has_changed) {
+  if (has_changed &&
+      (entry == nullptr || std::ranges::count(rules.types_without_rules, entry->type()) == 0)) {
     call.effects().take_back();
     log_whole(call, call.db.number(), call.key());
   }
