@@ -260,12 +260,19 @@ class RandomExpiries {
   // One site renews a key all the time. It must end like a key without a lifetime that has got the
   // same writes. `adds` has # for a new element, and `removes` for an element that the site has.
   std::string difference(Bytes adds, Bytes removes, int steps) {
+    const bool is_of_field = adds == "HINCRBYFLOAT f #";
+    const auto renew = [&](const std::string& lifetime, const std::string& condition = "") {
+      TestWords words{is_of_field ? "HPEXPIRE" : "PEXPIRE", "k", lifetime};
+      if (!condition.empty()) words.push_back(condition);
+      if (is_of_field) words.insert(words.end(), {"FIELDS", "1", "f"});
+      return words;
+    };
     for (const char* const key : {"k", "twin"}) call(0, command(adds, key, "1000"));
-    call(0, {"PEXPIRE", "k", "100"});
+    call(0, renew("100"));
     sites_.exchange();
     std::vector<std::string> removed;
     for (int step = 0; step < steps; ++step) {
-      (void)sites_[0].call({"PEXPIRE", "k", "100"});
+      (void)sites_[0].call(renew("100"));
       const std::size_t site = rng_.below(sites_.size());
       if (operate(site)) continue;
       const bool is_removal = !removes.empty() && rng_.chance(0.3);
@@ -275,9 +282,9 @@ class RandomExpiries {
         for (const char* const key : {"k", "twin"}) call(site, command(adds, key, element));
       else if (has(site, element) && call(site, command(removes, "k", element)) != ":0\r\n")
         removed.push_back(element);
-      call(site, {"PEXPIRE", "k", "60", "NX"});
+      call(site, renew("60", "NX"));
     }
-    call(0, {"PERSIST", "k"});
+    call(0, renew("999999"));
     sites_.exchange();
     for (const std::string& element : removed) call(0, command(removes, "twin", element));
     const bool is_same = sites_.settle() && sites_.agree() &&
@@ -374,7 +381,7 @@ TEST(Expiry, sites_agree_whatever_expires_and_is_renewed) {
 
 TEST(Expiry, a_key_that_is_always_renewed_ends_like_one_without_a_lifetime) {
   constexpr std::pair<Bytes, Bytes> kKinds[] = {
-      {"INCRBY #", ""},        {"HINCRBY f #", ""},     {"HSET # v", "HDEL #"},
+      {"HINCRBYFLOAT f #", ""}, {"INCRBY #", ""},        {"HINCRBY f #", ""},     {"HSET # v", "HDEL #"},
       {"SADD #", "SREM #"},    {"ZINCRBY # m", ""},     {"ZADD 1 #", "ZREM #"},
       {"RPUSH #", "LREM 1 #"}, {"LPUSH #", "LREM 1 #"}, {"XADD # f v", "XDEL #"}};
   for (const unsigned count : {2U, 3U, 4U}) {

@@ -111,7 +111,6 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     else
       handling = is_indexed ? take(*write, run) : begin_anew(*write, run, Handling::as_it_is);
     if (out == nullptr) continue;
-    if (handling != Handling::done && revive(*write, nullptr, run)) handling = Handling::done;
     const bool has_run =
         handling != Handling::done && run_unchanged(*write, section.site, *run.out);
     if (!has_run && handling == Handling::as_it_is_or_merged && !DocumentEdit::of(*write))
@@ -259,7 +258,7 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   const KeyHistory& history = histories_.at(name);
   Findings found;
   // The expiry and the revival together leave the key as it is, so neither is applied to it.
-  if (revive(write, &history, run)) {
+  if (revive(write, edit, history, run)) {
     histories_.take(name, {need.from, need.before, need.list, nullptr}, write, edit, by, found);
     return histories_.release(name);
   }

@@ -93,8 +93,7 @@ class Merge {
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   // merge_expiry.cc
   std::string expiries_before(const Write& write, const Run& run) const;
-  static bool is_early(const Write& write, const Edit& expiry, const Run& run);
-  static bool revive(const Write& write, const KeyHistory* history, Run& run);
+  static bool revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run);
   Handling take_local(const Write& write, const Run& run, bool is_indexed);
   static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
   bool has_seen_all(const Write& write, Bytes key, const Run& run) const;

@@ -80,48 +80,29 @@ std::string Merge::expiries_before(const Write& write, const Run& run) const {
              : expiries;
 }
 
-// A site whose clock is ahead must not end a lifetime for the others merely to free its memory, as
-// one of version 0.4.0 would. If a client has written the key there, the expiry stands, or a
-// difference of a millisecond could carry the count of a rate limiter into the next period.
-bool Merge::is_early(const Write& write, const Edit& expiry, const Run& run) {
-  const Bytes rest(write.raw.end(), run.section.bytes.end());
-  Writes writes(rest, write.database, 0);
-  const Write* next = writes.next();
-  while (next != nullptr && next->keys().first != 0 &&
-         !read_edit(*next, next->keys().first).is_by_client())
-    next = writes.next();
-  return next == nullptr || std::ranges::count(next->words, expiry.key) == 0;
-}
-
-// If the write is an expiry that must not take effect, this adds a revival to the answers, and
-// returns true. `history` is null if the key has no writes that the author had not seen.
-bool Merge::revive(const Write& write, const KeyHistory* history, Run& run) {
-  // Each revival repeats the whole value, so only a small one is revived again and again.
+// If the write is an expiry of renewed data, this adds a revival to the answers and returns true.
+// Each revival repeats the whole value, so a large one is not revived again for the next expiry.
+bool Merge::revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run) {
   constexpr std::size_t kRepeatedBytesMax = 4096, kSamples = 5;
-  if (run.out == nullptr || !write.note || write.note->kind != Note::below ||
-      write.words.size() < 2 || write.is_local())
+  if (run.out == nullptr || !edit.expired_at || write.words.size() != (edit.removes_key() ? 2 : 3))
     return false;
   Data& data = run.out->data();
-  const Edit edit = read_edit(write, 1);
-  if (!edit.expired_at || write.words.size() != (edit.removes_key() ? 2 : 3)) return false;
   const store::Entry* const entry = data.find(write.database, edit.key);
   const Lifetime lifetime = Lifetime::of(edit);
   const std::optional<UnixMs> deadline = lifetime.deadline_in(entry);
-  if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now())) return false;
   const Author by = author_of(run.section, write, edit.key);
-  if (!(history != nullptr && history->is_renewed(edit, by, data.now())) &&
-      !(deadline == edit.expired_at && is_early(write, edit, run)))
+  if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now()) ||
+      !history.is_renewed(edit, by, data.now()))
     return false;
-  const bool is_repeated = history != nullptr && !lifetime.field && history->is_revived_behind(by);
-  if (is_repeated ? entry->memory_bytes(kSamples) > kRepeatedBytesMax : !run.may_revive) {
-    if (!is_repeated) data.set_aside(write.database, lifetime.value_in(*entry));
-    data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain,
-                      write.database, std::string(edit.key), std::string(lifetime.field.value_or(""))});
-    return false;
+  const bool is_repeated = !lifetime.field && history.is_revived_behind(by);
+  if (run.may_revive && (!is_repeated || entry->memory_bytes(kSamples) <= kRepeatedBytesMax)) {
+    run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
+    return true;
   }
-  if (!run.may_revive) return false;
-  run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
-  return true;
+  if (!is_repeated) data.set_aside(write.database, lifetime.value_in(*entry));
+  data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain, write.database,
+                    std::string(edit.key), std::string(lifetime.field.value_or(""))});
+  return false;
 }
 
 }  // namespace banyan::active
