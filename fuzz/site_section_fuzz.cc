@@ -71,7 +71,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     case 1:
       (void)make_plan(Standing::unpack(in), Standing::unpack(in), true);
-      (void)site.peers().on_report("b", Report::unpack(in), unpack_by_site(in));
+      (void)site.peers().on_report("b", Report::unpack(in), unpack_map(in, Progress::unpack));
       (void)uncompressed(std::string(input));
       (void)read_copy(input);
       (void)StreamedCopy({}).add(input);

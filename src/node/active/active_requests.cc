@@ -58,11 +58,8 @@ Result<std::string> ActiveSite::describe_nodes(std::span<const std::string> word
   if (words[1] != data().site().name())
     return fail("The site at this address is called " + data().site().name());
   active::Packer out;
-  for (const SiteNode& node : nodes_ ? nodes_() : nodes_of_group(node_)) {
-    out.text(node.host);
-    out.number(node.port);
-    node.slots.pack(out);
-  }
+  for (const SiteNode& node : nodes_ ? nodes_() : nodes_of_group(node_))
+    out.add(node.host, node.port, node.slots);
   return std::move(out.bytes);
 }
 
@@ -119,16 +116,11 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   for (SiteLink& link : std::ranges::find(peers_, words[1], &SitePeer::name)->links())
     link.on_too_old(asking.too_old.without(plan.copy).without(context_->copying));
   feeds_->follow(client, words[1], asking, asking.has.only(plan.follow));
-  active::Packer out;
-  for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused})
-    slots->pack(out);
-  out.number(*asking.protocol());
-  out.number(context_->id);
   // The other site has not lost our writes if it is this one that has to copy.
   const active::Slots to_copy = data().site().has().lacking(asking.rested).without(plan.copy);
-  data().site().rested().only(plan.shared).without(to_copy).pack(out);
-  plan.untraced.pack(out);
-  return std::move(out.bytes);
+  const active::Progress rested = data().site().rested().only(plan.shared).without(to_copy);
+  return active::pack_all(plan.shared, plan.follow, plan.copy, plan.refused, *asking.protocol(),
+                          context_->id, rested, plan.untraced);
 }
 
 void ActiveSite::send_copy(const DeferredReply& client, std::span<const std::string> words) {

@@ -81,11 +81,8 @@ void KeyUses::report_if_used(const store::Entry& entry) {
                          commands::kLfuInitial
                    : idle_seconds(entry.access(), now) <= now / 1000 - previous_walk_began_ / 1000;
   if (!is_in_use) return;
-  active::Packer out;
-  out.number(database_);
-  out.text(entry.key());
-  out.number(entry.access() << 1 | (settings.lfu ? 1 : 0));
-  feeds_.queue_use(table_, out.bytes);
+  const std::uint32_t access = entry.access() << 1 | (settings.lfu ? 1 : 0);
+  feeds_.queue_use(table_, active::pack_all(database_, entry.key(), access));
 }
 
 void KeyUses::take(SiteContext& context, Bytes uses) {

@@ -32,12 +32,6 @@ void for_each_at_rest(SiteContext& context, Bytes keys, const Visit& visit) {
   });
 }
 
-void add_key(active::Packer& out, unsigned database, Bytes key, Bytes digest) {
-  out.number(database);
-  out.text(key);
-  out.text(digest);
-}
-
 }  // namespace
 
 SiteCheck::SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client)
@@ -76,7 +70,7 @@ void SiteCheck::ask() {
         for (Target& target : targets_)
           if (target.slots.at(store::slot_of(entry.key())) &&
               !entry.is_expired(context_.data.now()))
-            add_key(questions[&target], database_, entry.key(), digest_of(&entry));
+            questions[&target].add(database_, entry.key(), digest_of(&entry));
       });
   if (cursor_ == 0) ++database_;
   for (Target& target : targets_)
@@ -89,7 +83,7 @@ std::string SiteCheck::compare(SiteContext& context, Bytes question) {
   active::Packer out;
   for_each_at_rest(context, question,
                    [&](unsigned database, Bytes key, Bytes digest, bool is_same) {
-                     if (!is_same) add_key(out, database, key, digest);
+                     if (!is_same) out.add(database, key, digest);
                    });
   return std::move(out.bytes);
 }

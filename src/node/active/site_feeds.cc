@@ -142,15 +142,12 @@ bool SiteFeeds::send(Feed& feed) {
       report != feed.sent_report || moves != feed.sent_moves || !feed.uses.empty();
   if (out.bytes.empty() && !(has_news && is_complete) && now < feed.sent_at + kHeartbeatPeriod)
     return !is_complete;
-  out.number(0);
-  report.pack(out);
-  out.number(static_cast<std::uint64_t>(context_.data.now()));
+  out.add(0, report, context_.data.now());
   // The clocks advance only with the ticks, so most reports can do without them.
   const bool has_ticked =
       is_complete && std::exchange(feed.sent_clock, context_.clock) != context_.clock;
-  active::pack(
-      has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite(), out);
-  out.number(feed.has_namesake && now - feed.namesake_at <= kOverlapMax ? 1 : 0);
+  out.add(has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite());
+  out.add(feed.has_namesake && now - feed.namesake_at <= kOverlapMax);
   // The move of a home is sent after all earlier writes, so the new home knows the locks that the
   // old one has granted.
   if (is_complete) (feed.sent_moves = moves).pack(out);

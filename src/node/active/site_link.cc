@@ -62,9 +62,7 @@ bool SiteLink::has_nothing_more() const {
 std::string SiteLink::standing(const Slots& slots) {
   active::Standing standing = context_.standing(slots, site_);
   standing.too_old = too_old_;
-  active::Packer out;
-  standing.pack(out);
-  return std::move(out.bytes);
+  return active::pack_all(standing);
 }
 
 void SiteLink::connect() {
@@ -237,7 +235,7 @@ bool SiteLink::take_some(active::Block& out) {
   }
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
-  const active::BySite clocks = active::unpack_by_site(in);
+  const active::BySite clocks = active::unpack_map(in, active::Progress::unpack);
   has_namesake_ = in.number(1) != 0;
   const active::HomeMoves moves = active::HomeMoves::unpack(in);
   if (!in.is_at_end()) KeyUses::take(context_, in.text());

@@ -108,11 +108,10 @@ void SlotSenders::pack_state(Sender& sender, Instant end) {
   sender.state_bytes->set(sender.state.capacity());
   if (has_more) return;
   sender.unpacked.reset();
-  active::Packer length;
-  length.number(sender.state.size());
-  sender.bytes += length.bytes.size() + sender.state.size();
+  std::string length = active::pack_all(sender.state.size());
+  sender.bytes += length.size() + sender.state.size();
   sender.chunks.push_front(std::make_shared<std::string>(std::move(sender.state)));
-  sender.chunks.push_front(std::make_shared<std::string>(std::move(length.bytes)));
+  sender.chunks.push_front(std::make_shared<std::string>(std::move(length)));
 }
 
 // A walk accounts for a chunk only when the chunk is complete, and a chunk with large elements

@@ -16,15 +16,13 @@ std::string compressed(std::string message) {
   constexpr std::size_t kSizeMin = 128;
   CHECK(!message.starts_with(kCompressedMark));
   if (message.size() < kSizeMin || message.size() > UINT_MAX) return message;
-  Packer out;
-  out.number(kCompressedMark);
-  out.number(message.size());
-  const std::size_t head = out.bytes.size();
-  out.bytes.resize(message.size());
+  std::string out = pack_all(kCompressedMark, message.size());
+  const std::size_t head = out.size();
+  out.resize(message.size());
   const std::size_t size =
-      lzf_compress(message.data(), static_cast<unsigned>(message.size()), out.bytes.data() + head,
+      lzf_compress(message.data(), static_cast<unsigned>(message.size()), out.data() + head,
                    static_cast<unsigned>(message.size() - head));
-  return size != 0 ? out.bytes.substr(0, head + size) : std::move(message);
+  return size != 0 ? out.substr(0, head + size) : std::move(message);
 }
 
 std::string uncompressed(std::string message) {

@@ -4,10 +4,6 @@
 // Threads   None; a value.
 #pragma once
 
-#include <compare>
-#include <map>
-#include <string>
-
 #include "protocols/active/journal/progress.h"
 
 namespace banyan::active {
@@ -17,17 +13,31 @@ struct HomeMoves {
     Time time = 0;
     std::string site;  // empty if the keys no longer have a home
     friend auto operator<=>(const Move&, const Move&) = default;
+    void pack(Packer& out) const { out.add(time, site); }
+    static Move unpack(Unpacker& in) { return {in.number(UINT64_MAX / 2), std::string(in.text())}; }
   };
   std::map<std::string, Move> by_pattern;
 
   // Merges `other` into this object. Returns true if anything has changed.
-  bool add(const HomeMoves& other);
+  bool add(const HomeMoves& other) {
+    bool has_changed = false;
+    for (const auto& [pattern, move] : other.by_pattern) {
+      Move& ours = by_pattern[pattern];
+      has_changed = has_changed || ours < move;
+      ours = std::max(ours, move);
+    }
+    return has_changed;
+  }
 
   friend bool operator==(const HomeMoves&, const HomeMoves&) = default;
   // The moves are stored at the end of a message or snapshot, where earlier versions neither write
   // nor read anything.
-  void pack(Packer& out) const;
-  static HomeMoves unpack(Unpacker& in);
+  void pack(Packer& out) const { out.add(by_pattern); }
+  static HomeMoves unpack(Unpacker& in) {
+    if (in.is_at_end()) return {};
+    const HomeMoves moves{unpack_map(in, Move::unpack)};
+    return in.is_good() ? moves : HomeMoves();
+  }
 };
 
 }  // namespace banyan::active

@@ -274,19 +274,14 @@ bool ListHistory::rest(const Seen& seen, std::vector<std::shared_ptr<void>>& gar
 }
 
 void ListHistory::pack(Packer& out) const {
-  taken_.pack(out);
-  out.number(pieces_.size());
+  out.add(taken_, pieces_.size());
   pieces_.for_each([&](const Piece& piece) {
-    piece.added.pack(out);
-    piece.replaced.pack(out);
-    out.number(piece.count);
-    out.number(static_cast<std::uint64_t>(piece.pushed));
-    out.number(piece.is_open ? 1 : 0);
+    out.add(piece.added, piece.replaced, piece.count, std::to_underlying(piece.pushed),
+            piece.is_open);
     out.number(piece.removed.size() + 3 * piece.lapses.size());
     for (const Dot& dot : piece.removed) dot.pack(out);
     for (const auto& [expiry, revival] : piece.lapses)
-      for (const Dot& dot : {kLapseMark, expiry, revival.time != 0 ? revival : kLapseMark})
-        dot.pack(out);
+      out.add(kLapseMark, expiry, revival.time != 0 ? revival : kLapseMark);
   });
 }
 

@@ -2,33 +2,10 @@
 
 namespace banyan::active {
 
-void pack(const BySite& all, Packer& out) {
-  out.number(all.size());
-  for (const auto& [name, progress] : all) {
-    out.text(name);
-    progress.pack(out);
-  }
-}
-
-BySite unpack_by_site(Unpacker& in) {
-  BySite all;
-  for (std::size_t left = in.count(); left > 0 && in.is_good(); --left) {
-    const std::string name(in.text());
-    all[name] = Progress::unpack(in);
-  }
-  return all;
-}
-
-void Report::pack(Packer& out) const {
-  has.pack(out);
-  out.number(is_complete ? 1 : 0);
-  active::pack(kept, out);
-}
-
 Report Report::unpack(Unpacker& in) {
-  Report report{.has = Progress::unpack(in), .is_complete = in.number(1) != 0};
-  report.kept = unpack_by_site(in);
-  return report;
+  return {.has = Progress::unpack(in),
+          .is_complete = in.number(1) != 0,
+          .kept = unpack_map(in, Progress::unpack)};
 }
 
 // ---- Follow or copy.
@@ -52,15 +29,8 @@ Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
 }
 
 void Standing::pack(Packer& out) const {
-  for (const Progress* const each : {&has, &trimmed, &rested, &filled, &too_old, &copying})
-    each->pack(out);
-  out.number(followed);
-  out.number(oldest_protocol);
-  out.number(newest_protocol);
-  out.number(node);
-  out.number(journal_bytes);
-  confirmed.pack(out);
-  out.number(keys);
+  out.add(has, trimmed, rested, filled, too_old, copying, followed);
+  out.add(oldest_protocol, newest_protocol, node, journal_bytes, confirmed, keys);
 }
 
 Standing Standing::unpack(Unpacker& in) {
@@ -145,7 +115,7 @@ bool Peers::on_report(const std::string& from, const Report& report, const BySit
   return true;
 }
 
-Progress clock_in(const Slots& slots, UnixMs time) {
+static Progress clock_in(const Slots& slots, UnixMs time) {
   return slots.slots().map(
       {}, [&](Seen& seen, const Seen&) { return seen.raise_floor(static_cast<Time>(time)), true; });
 }

@@ -23,9 +23,6 @@ inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 6;
 inline constexpr unsigned kProtocolOfDocuments = 5;
 
 using BySite = std::map<std::string, Progress>;
-void pack(const BySite& all, Packer& out);
-BySite unpack_by_site(Unpacker& in);
-Progress clock_in(const Slots& slots, UnixMs time);
 
 // False until the site has exchanged some data with the others, and again if it loses its state.
 bool is_confirmed(const Site& site);
@@ -33,11 +30,11 @@ bool is_confirmed(const Site& site);
 // The progress that a primary reports after the sections that it sends.
 struct Report {
   Progress has{};
-  BySite kept{};             // including the sender's own
   bool is_complete = false;  // the sender has sent everything that it has
+  BySite kept{};             // including the sender's own
 
   friend bool operator==(const Report&, const Report&) = default;
-  void pack(Packer& out) const;
+  void pack(Packer& out) const { out.add(has, is_complete, kept); }
   static Report unpack(Unpacker& in);
 };
 

@@ -25,8 +25,7 @@ namespace banyan::active {
 // The first versions of the protocol between sites (peers.h) with these parts of expiry.h.
 inline constexpr unsigned kProtocolOfRevivals = 4, kProtocolOfLocalExpiries = 6;
 using Protocols = std::map<std::string, unsigned>;  // by site
-void pack(const Protocols& protocols, Packer& out);
-Protocols unpack_protocols(Unpacker& in);
+Protocols unpack_protocols(Unpacker& packed);
 
 // The complete state of some slots.
 struct SlotState {
@@ -154,7 +153,8 @@ class Site {
   void read_trim(Unpacker in);
   void trim_front(const Progress& stable);
   bool load_head(Unpacker& in);
-  void pack_around_sections(const Slots& slots, Packer& head, Packer& tail) const;
+  // The state of these slots, between the bytes `before` and `after`.
+  std::shared_ptr<SavedSite> begin_state(const Slots& slots, std::string before, Bytes after) const;
   void add_own(Bytes raw);
   void end_own();
   void add_last();

@@ -5,45 +5,25 @@ namespace banyan::active {
 
 static constexpr std::uint64_t kFormat = 1;
 
-void pack(const Protocols& protocols, Packer& out) {
-  out.number(protocols.size());
-  for (const auto& [site, version] : protocols) {
-    out.text(site);
-    out.number(version);
-  }
+Protocols unpack_protocols(Unpacker& packed) {
+  return unpack_map(packed,
+                    [](Unpacker& in) { return static_cast<unsigned>(in.number(UINT16_MAX)); });
 }
 
-Protocols unpack_protocols(Unpacker& in) {
-  Protocols protocols;
-  for (std::size_t left = in.count(); left > 0 && in.is_good(); --left) {
-    const std::string site(in.text());
-    protocols[site] = static_cast<unsigned>(in.number(UINT16_MAX));
-  }
-  return protocols;
-}
-
-void Site::pack_around_sections(const Slots& slots, Packer& head, Packer& tail) const {
-  slots.slots().pack(head);
-  for (const Progress* const progress : {&has_, &trimmed_, &rested_})
-    progress->only(slots).pack(head);
+std::shared_ptr<SavedSite> Site::begin_state(const Slots& slots, std::string before,
+                                             Bytes after) const {
+  before += pack_all(slots.slots(), has_.only(slots), trimmed_.only(slots), rested_.only(slots));
+  Packer tail;
   tail.number(0);
   merge_.pack(tail, slots);
   traces_.pack(tail, slots);
-}
-
-std::shared_ptr<SavedSite> Site::begin_packing(const Slots& slots) const {
-  Packer head, tail;
-  pack_around_sections(slots, head, tail);
-  confirmed_.only(slots).pack(tail);
-  return std::make_shared<SavedSite>(std::move(head.bytes), journal_.sections(), slots.slots(),
+  tail.bytes += after;
+  return std::make_shared<SavedSite>(std::move(before), journal_.sections(), slots.slots(),
                                      std::move(tail.bytes));
 }
 
-static SlotState unpack_before_sections(Unpacker& in) {
-  return {.slots = Progress::unpack(in),
-          .has = Progress::unpack(in),
-          .trimmed = Progress::unpack(in),
-          .rested = Progress::unpack(in)};
+std::shared_ptr<SavedSite> Site::begin_packing(const Slots& slots) const {
+  return begin_state(slots, "", pack_all(confirmed_.only(slots)));
 }
 
 // The keys with which a site began have a dot that is shorter than any write. As long as nothing
@@ -57,7 +37,8 @@ Progress SlotState::presumed_confirmed(const Progress& rested) {
 }
 
 std::optional<SlotState> SlotState::unpack(Unpacker& in) {
-  SlotState state = unpack_before_sections(in);
+  SlotState state{Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
+                  Progress::unpack(in)};
   while (in.number(1) != 0)
     state.sections.push_back(
         Section::unpack(in, state.sections.empty() ? nullptr : &state.sections.back()));
@@ -68,45 +49,28 @@ std::optional<SlotState> SlotState::unpack(Unpacker& in) {
 }
 
 std::shared_ptr<SavedSite> Site::begin_saving() const {
-  Packer out, tail;
-  out.number(kFormat);
-  own_slots_.pack(out);
-  pack_names(given_up_, out);
-  last_own().pack(out);
-  for (const std::uint64_t number : {clock_, stamp_}) out.number(number);
-  for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
-    out.number(number);
-  pack_around_sections(has_, out, tail);
-  home_moves_.pack(tail);
-  lost_.pack(tail);
-  confirmed_.pack(tail);
-  active::pack(protocols_, tail);
-  return std::make_shared<SavedSite>(std::move(out.bytes), journal_.sections(), has_.slots(),
-                                     std::move(tail.bytes));
+  std::string head = pack_all(kFormat, own_slots_, given_up_, last_own(), clock_, stamp_,
+                              own_database_, database_, has_seen_more_);
+  return begin_state(has_, std::move(head), pack_all(home_moves_, lost_, confirmed_, protocols_));
 }
 
 bool Site::load_head(Unpacker& in) {
   if (in.number() != kFormat) return false;
-  Slots own_slots = Progress::unpack(in);
-  std::set<std::string> given_up = unpack_names(in);
+  own_slots_ = Progress::unpack(in);
+  given_up_ = unpack_names(in);
   const Dot own = Dot::unpack(in);
-  const Time clock = in.number(UINT64_MAX / 2), stamp = in.number(UINT64_MAX / 2);
-  const auto own_database = in.number(UINT16_MAX), database = in.number(UINT16_MAX);
-  const bool has_seen_more = in.number(1) != 0;
-  SlotState state = unpack_before_sections(in);
-  if (!in.is_good()) return false;
-  replace(std::move(state));
-  own_slots_ = std::move(own_slots);
-  given_up_ = std::move(given_up);
   own_time_ = own.time;
   writer_ = own.writer;
   position_ = own.position;
-  clock_ = clock;
-  stamp_ = stamp;
-  own_database_ = static_cast<unsigned>(own_database);
-  database_ = static_cast<unsigned>(database);
-  has_seen_more_ = has_seen_more;
-  return true;
+  clock_ = in.number(UINT64_MAX / 2);
+  stamp_ = in.number(UINT64_MAX / 2);
+  own_database_ = static_cast<unsigned>(in.number(UINT16_MAX));
+  database_ = static_cast<unsigned>(in.number(UINT16_MAX));
+  has_seen_more_ = in.number(1) != 0;
+  const Slots slots = Progress::unpack(in);
+  for (Progress* const each : {&has_, &trimmed_, &rested_})
+    *each = Progress::unpack(in).only(slots);
+  return in.is_good();
 }
 
 bool Site::load_part(Bytes part) {

@@ -41,13 +41,13 @@ void Site::write_forget(const Slots& slots, Data& data) {
 
 void write_given_up(const std::set<std::string>& sites, Data& data) {
   Packer out;
-  pack_names(sites, out);
+  out.add(sites);
   write_note(Note::given_up, out.bytes, data);
 }
 
 void write_protocols(const Protocols& protocols, Data& data) {
   Packer out;
-  active::pack(protocols, out);
+  out.add(protocols);
   write_note(Note::protocols, out.bytes, data);
 }
 

@@ -209,9 +209,7 @@ std::size_t Traces::keys() const {
 void Traces::pack(Packer& out, const Slots& slots) const {
   for (const auto& [slot, traces] : slots_) {
     if (slots.at(slot) == nullptr) continue;
-    for (const std::uint64_t number : {std::uint64_t{slot + 1}, traces.since, traces.last_key,
-                                       traces.keys, traces.sources.size()})
-      out.number(number);
+    out.add(slot + 1, traces.since, traces.last_key, traces.keys, traces.sources.size());
     for (const auto& [writer, owner] : traces.sources) {
       out.hash(writer);
       out.hash(owner);

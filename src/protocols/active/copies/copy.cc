@@ -182,10 +182,7 @@ std::string make_copy(Bytes state, const Slots& slots, Data& data) {
     data.for_each(database, slots, [&](const store::Entry& entry) {
       commands.clear();
       persist::append_as_commands(commands, entry);
-      out.number(0);
-      out.number(database);
-      out.text(entry.key());
-      out.text(commands);
+      out.add(0, database, entry.key(), commands);
     });
   return std::move(out.bytes);
 }

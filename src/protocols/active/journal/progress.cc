@@ -7,12 +7,6 @@ namespace banyan::active {
 // This limit is low enough that sums of times or positions cannot overflow.
 static constexpr std::uint64_t kDotNumberMax = std::uint64_t{1} << 60;
 
-void Dot::pack(Packer& out) const {
-  out.number(time);
-  out.number(writer);
-  out.number(position);
-}
-
 Dot Dot::unpack(Unpacker& in) {
   return {.time = in.number(kDotNumberMax),
           .writer = in.number(),
@@ -67,12 +61,6 @@ Seen Seen::common(const Seen& other) const {
   for (const Dot& dot : other.dots_)
     if (has(dot)) both.add(dot);
   return both;
-}
-
-void Seen::pack(Packer& out) const {
-  out.number(floor_);
-  out.number(dots_.size());
-  for (const Dot& dot : dots_) dot.pack(out);
 }
 
 Seen Seen::unpack(Unpacker& in) {
@@ -192,15 +180,6 @@ void Progress::add(const Slots& slots, const Dot& dot, Time floor) {
 void Progress::replace(const Progress& other) {
   *this = without(other);
   add(other);
-}
-
-void Progress::pack(Packer& out) const {
-  out.number(spans_.size());
-  for (const Span& span : spans_) {
-    out.number(span.first);
-    out.number(span.last);
-    span.seen.pack(out);
-  }
 }
 
 Progress Progress::unpack(Unpacker& in) {

@@ -37,7 +37,7 @@ struct Dot {
   Position position = 0;
 
   friend auto operator<=>(const Dot&, const Dot&) = default;
-  void pack(Packer& out) const;
+  void pack(Packer& out) const { out.add(time, writer, position); }
   static Dot unpack(Unpacker& in);
 };
 
@@ -62,7 +62,7 @@ class Seen {
   Seen common(const Seen& other) const;
 
   friend bool operator==(const Seen&, const Seen&) = default;
-  void pack(Packer& out) const;
+  void pack(Packer& out) const { out.add(floor_, dots_); }
   static Seen unpack(Unpacker& in);
 
  private:
@@ -80,6 +80,7 @@ class Progress {
     Slot first = 0, last = 0;
     Seen seen{};
     friend bool operator==(const Span&, const Span&) = default;
+    void pack(Packer& out) const { out.add(first, last, seen); }
   };
   static Progress of(Slot first, Slot last);
   static Progress all() { return of(0, kSlots - 1); }
@@ -117,7 +118,7 @@ class Progress {
   void replace(const Progress& other);
 
   friend bool operator==(const Progress&, const Progress&) = default;
-  void pack(Packer& out) const;
+  void pack(Packer& out) const { out.add(spans_); }
   static Progress unpack(Unpacker& in);
 
  private:

@@ -8,11 +8,9 @@ namespace banyan::active {
 
 // Banyan 0.3.0 knows no Fold. To it one looks like a whole key, which it never splits either.
 std::string Cover::command() const {
-  Packer out;
-  out.number(has_whole_keys || has_folds ? 1 : 0);
-  writes.pack(out);
-  if (has_folds) out.number(has_whole_keys ? 1 : 0);
-  return resp::encode_command({"PING", note_text(Note::cover, out.bytes)});
+  std::string content = pack_all(has_whole_keys || has_folds, writes);
+  if (has_folds) content += pack_all(has_whole_keys);
+  return resp::encode_command({"PING", note_text(Note::cover, content)});
 }
 
 std::optional<Cover> Section::cover() const {
@@ -91,13 +89,7 @@ Section Section::narrowed(const Slots& slots, Position position) const {
 
 void Section::pack(Packer& out, bool with_bytes) const {
   if (has_lost_slots) return narrowed(*had).pack(out, with_bytes);
-  out.text(site);
-  last().pack(out);
-  out.number(to - from);
-  had->pack(out);
-  out.number(previous);
-  out.number(floor);
-  out.number(database);
+  out.add(site, last(), to - from, *had, previous, floor, database);
   out.text(with_bytes ? checked() : Bytes());
 }
 
@@ -149,10 +141,7 @@ bool Write::concerns(const Slots& slots) const {
 }
 
 std::string Fold::command(Bytes key) const {
-  Packer out;
-  first.pack(out);
-  last.pack(out);
-  return resp::encode_command({"FOLDED", key, out.bytes});
+  return resp::encode_command({"FOLDED", key, pack_all(first, last)});
 }
 
 std::optional<Fold> Fold::in(const Write& write) {

@@ -70,17 +70,13 @@ void SectionList::push_back(const Section& section, Appender& appender) {
     const View& view = view_of(added, appender.volume()->checksums);
     shares = view.site == section.site && (view.had == section.had || *view.had == *section.had);
   }
-  Packer packed;
-  if (!shares) {
-    packed.text(section.site);
-    section.had->pack(packed);
-  }
-  char* const room = appender.allocate(packed.bytes.size() + section.bytes.size());
-  char* const commands = std::ranges::copy(packed.bytes, room).out;
+  const std::string packed = shares ? "" : pack_all(section.site, *section.had);
+  char* const room = appender.allocate(packed.size() + section.bytes.size());
+  char* const commands = std::ranges::copy(packed, room).out;
   std::ranges::copy(section.checked(), commands);
   if (!shares) {
     added.view = room;
-    added.view_size = static_cast<std::uint32_t>(packed.bytes.size());
+    added.view_size = static_cast<std::uint32_t>(packed.size());
     added.view_number = ++views_made_;
     (void)remember(views_made_, {section.site, section.had});
   }
