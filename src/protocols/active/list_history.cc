@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "base/size.h"
+#include "base/take_until.h"
 #include "data/values/list.h"
 
 namespace banyan::active {
@@ -17,11 +18,9 @@ constexpr Dot kLapseMark{.time = Time{1} << 60, .writer = 0, .position = 1};
 std::vector<std::size_t> places_in(const Write& write) {
   std::vector<std::size_t> numbers;
   if (!write.note || write.note->kind != Note::list) return numbers;
-  for (Bytes rest = write.note->content; !rest.empty();) {
-    const Bytes number = rest.substr(0, rest.find(','));
-    numbers.push_back(std::min<std::size_t>(parse_unsigned(number).value_or(0), kLengthMax));
-    rest.remove_prefix(std::min(rest.size(), number.size() + 1));
-  }
+  for (Bytes rest = write.note->content; !rest.empty();)
+    numbers.push_back(
+        std::min<std::size_t>(parse_unsigned(take_until(rest, ',')).value_or(0), kLengthMax));
   return numbers;
 }
 

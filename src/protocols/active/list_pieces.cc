@@ -41,8 +41,10 @@ void split_piece(Pieces& pieces, std::size_t at, std::size_t kept) {
   insert_piece(pieces, at + 1, std::move(second));
 }
 
-template <class Visit>
-void for_each_of_lapses(const ListPieces::Piece& piece, const Visit& visit) {
+// Visits the writes that decide whether a viewer finds the piece.
+void for_each_dot(const ListPieces::Piece& piece, const auto& visit) {
+  visit(piece.added);
+  std::ranges::for_each(piece.removed, visit);
   for (const ListPieces::Lapse& lapse : piece.lapses) {
     visit(lapse.expiry);
     if (lapse.revival.time != 0) visit(lapse.revival);
@@ -115,10 +117,6 @@ void ListPieces::Bounds::add(const Span& span) {
   spans_.push_back(span);
 }
 
-void ListPieces::Bounds::add(const Bounds& other) {
-  for (const Span& span : other.spans_) add(span);
-}
-
 bool ListPieces::Bounds::are_all_in(const Seen& seen) const {
   return std::ranges::all_of(spans_, [&](const Span& span) { return seen.has(span.last); });
 }
@@ -168,10 +166,8 @@ void ListPieces::Node::rebuild() {
   writes = {};
   for (const Node& child : children) writes.add(child.writes);
   for (const Piece& piece : pieces) {
-    writes.add(piece.added);
+    for_each_dot(piece, [&](const Dot& dot) { writes.add(dot); });
     if (piece.replaced.time != 0) writes.add(piece.replaced);
-    for (const Dot& dot : piece.removed) writes.add(dot);
-    for_each_of_lapses(piece, [&](const Dot& dot) { writes.add(dot); });
   }
 }
 
@@ -201,13 +197,9 @@ ListPieces::ListPieces(std::vector<Piece> pieces) {
   root_.rebuild();
 }
 
-void ListPieces::for_each(const std::function<void(const Piece&)>& visit) const {
-  for_each(root_, visit);
-}
-
-void ListPieces::for_each(const Node& node, const std::function<void(const Piece&)>& visit) {
-  for (const Piece& piece : node.pieces) visit(piece);
-  for (const Node& child : node.children) for_each(child, visit);
+void ListPieces::for_each(const Node& node, const Read& read) {
+  for (const Piece& piece : node.pieces) read(piece);
+  for (const Node& child : node.children) for_each(child, read);
 }
 
 // ---- The list as the viewer saw it.
@@ -257,11 +249,7 @@ void ListPieces::add_view(Node& node, View& view) {
     view.unseen.add(node.writes);
   } else if (node.is_leaf()) {
     const auto add = [&](const Dot& dot) { (viewer_.has(dot) ? view.seen : view.unseen).add(dot); };
-    for (const Piece& piece : node.pieces) {
-      add(piece.added);
-      std::ranges::for_each(piece.removed, add);
-      for_each_of_lapses(piece, add);
-    }
+    for (const Piece& piece : node.pieces) for_each_dot(piece, add);
     view.count += visible(node);
   } else {
     const View& part = view_of(node);
@@ -410,11 +398,7 @@ void ListPieces::hide() {
 
 // ---- Putting writes to rest.
 
-void ListPieces::rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage) {
-  rest(root_, seen, garbage);
-}
-
-void ListPieces::rest(Node& node, const Seen& seen, std::vector<std::shared_ptr<void>>& garbage) {
+void ListPieces::rest(Node& node, const Seen& seen, Garbage& garbage) {
   constexpr std::size_t kPiecesFreedAtOnce = 256;
   if (node.writes.is_none_in(seen)) return;
   if (node.writes.are_all_in(seen) && !node.totals.differs && !node.totals.has_open) {

@@ -46,6 +46,8 @@ class ListPieces {
     bool is_present() const;  // for a viewer that has seen all writes
   };
   using Visit = std::function<void(Piece&)>;
+  using Read = std::function<void(const Piece&)>;
+  using Garbage = std::vector<std::shared_ptr<void>>;
 
   explicit ListPieces(std::vector<Piece> pieces);
 
@@ -53,7 +55,7 @@ class ListPieces {
   std::size_t shown_length() const { return root_.totals.shown; }
   bool has_new_elements() const { return root_.totals.has_new; }
   bool has_lapses() const { return root_.totals.has_lapse; }
-  void for_each(const std::function<void(const Piece&)>& visit) const;
+  void for_each(const Read& read) const { for_each(root_, read); }
 
   // ---- Operations of the current write.
   void begin_write(const Dot& dot, const Seen& had);
@@ -80,14 +82,16 @@ class ListPieces {
   void hide();  // the keyspace has none of the elements
   // Joins the pieces whose writes are all in `seen`. If it has taken large parts out of the tree,
   // it adds them to `garbage`.
-  void rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage);
+  void rest(const Seen& seen, Garbage& garbage) { rest(root_, seen, garbage); }
 
  private:
   // The first and the last of some writes, for each of their writers.
   class Bounds {
    public:
     void add(const Dot& dot) { add({dot, dot}); }
-    void add(const Bounds& other);
+    void add(const Bounds& other) {
+      for (const Span& span : other.spans_) add(span);
+    }
     bool are_all_in(const Seen& seen) const;
     bool is_none_in(const Seen& seen) const;
 
@@ -144,8 +148,8 @@ class ListPieces {
             const VisitLeaf& visit_leaf);
   template <class Wants>
   void visit_leaves(std::span<const Dot> writes, const Wants& wants, const Visit& visit);
-  static void for_each(const Node& node, const std::function<void(const Piece&)>& visit);
-  static void rest(Node& node, const Seen& seen, std::vector<std::shared_ptr<void>>& garbage);
+  static void for_each(const Node& node, const Read& read);
+  static void rest(Node& node, const Seen& seen, Garbage& garbage);
 
   Node root_;
   Dot write_;

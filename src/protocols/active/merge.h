@@ -101,8 +101,6 @@ class Merge {
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
   void take_function(const Write& write, Run& run);
-  void repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run);
-  std::set<KeyName> unseen_keys(const Write& flush, const Run& run) const;
   void wait(const KeyName& name, const store::Entry* entry);
   void show(const KeyName& name, Block& out, Answers& answers);
   void note(const KeyName& name, Findings& found, Block* out, Answers& answers);

@@ -45,18 +45,6 @@ void add_flushed_keys(const Section& section, const Write& flush, const Slots& s
 
 }  // namespace
 
-std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
-  const Section& section = run.section;
-  std::set<KeyName> names;
-  for (Journal::Number number = run.window.unseen; number < journal_.end(); ++number) {
-    const Section other = journal_.at(number);
-    if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
-      continue;
-    add_flushed_keys(other, flush, *section.had, names);
-  }
-  return names;
-}
-
 // The merge of a removal deletes the key and writes the surviving part again. If the key then holds
 // what it held before, those commands are left out of the log.
 void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
@@ -83,32 +71,26 @@ void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run)
     out.add(outcome);
 }
 
-// The author has flushed before, in the section `earlier`, and has received nothing from other
-// sites since. Only the keys that were written in between can therefore change.
-void Merge::repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run) {
-  std::set<KeyName> names;
-  for (Journal::Number number = earlier; number < journal_.end(); ++number)
-    add_flushed_keys(journal_.at(number), write, *run.section.had, names);
-  Write in_database = write;
-  for (const auto& [database, key] : names) {
-    in_database.database = database;
-    flush_key(in_database, key, ref, run);
-  }
-}
-
 void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
   if (run.out != nullptr) finish(*run.out, run.taken.answers);
-  if (const auto earlier = journal_.repeated_flush(ref);
-      earlier && *earlier > run.window.unseen &&
-      journal_.end() - *earlier < *earlier - run.window.unseen)
-    return repeat_flush(write, ref, *earlier, run);
-  const std::set<KeyName> unseen = unseen_keys(write, run);
+  // If the author has flushed before, and has received nothing from other sites since, only the
+  // keys that were written in between can change.
+  const std::optional<Journal::Number> earlier = journal_.repeated_flush(ref);
+  const bool repeats = earlier && *earlier > run.window.unseen &&
+                       journal_.end() - *earlier < *earlier - run.window.unseen;
+  const Progress& had = *run.section.had;
+  std::set<KeyName> unseen;
+  for (auto number = repeats ? *earlier : run.window.unseen; number < journal_.end(); ++number) {
+    const Section other = journal_.at(number);
+    if (repeats || (other.writer != run.section.writer && !other.lacking_in(had).only(had).empty()))
+      add_flushed_keys(other, write, had, unseen);
+  }
   Write in_database = write;
   for (const auto& [database, key] : unseen) {
     in_database.database = database;
     flush_key(in_database, key, ref, run);
   }
-  if (run.out == nullptr) return;
+  if (repeats || run.out == nullptr) return;
   Data& data = run.out->data();
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
     if (write.name == short_name("flushdb") && database != write.database) continue;
@@ -129,7 +111,7 @@ void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots,
           resp::append_command(commands, {"DEL", entry.key()});
       };
       has_all_slots ? data.keyspace().for_each(database, remove_if_seen)
-                    : data.for_each(database, *run.section.had, remove_if_seen);
+                    : data.for_each(database, had, remove_if_seen);
     }
     run.out->run_all(database, commands);
   }

@@ -154,6 +154,7 @@ class Journal {
   struct Shard {
     std::vector<Bucket> buckets;
     std::size_t used = 0;
+    std::size_t find(std::uint32_t tag) const;
   };
   struct Flush {
     Ref ref;
@@ -169,7 +170,7 @@ class Journal {
     Position position;
     Number number;
   };
-  static constexpr unsigned kParked = 1 << 16;   // is added to the number of a database
+  static constexpr unsigned kParked = 1 << 16;  // is added to the number of a database
   static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;

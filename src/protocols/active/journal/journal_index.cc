@@ -96,19 +96,22 @@ Journal::Ref Journal::ref_in(const Bucket& bucket) const {
   return is_used ? places_.end() - back : 0;
 }
 
+// Returns the index of the bucket with this tag, or of the empty one where it belongs.
+std::size_t Journal::Shard::find(std::uint32_t tag) const {
+  std::size_t at = tag & (buckets.size() - 1);
+  while (buckets[at].ref != 0 && buckets[at].tag != tag) at = (at + 1) & (buckets.size() - 1);
+  return at;
+}
+
 // Keys whose writes were all trimmed stay in a shard until it grows, and are removed here.
 void Journal::grow(Shard& shard) {
   bucket_bytes_ -= shard.buckets.size() * sizeof(Bucket);
-  std::erase_if(shard.buckets, [&](const Bucket& each) { return ref_in(each) == 0; });
-  shard.used = shard.buckets.size();
-  std::vector<Bucket> buckets(std::bit_ceil(std::max<std::size_t>(8, shard.used * 2)));
-  for (const Bucket& bucket : shard.buckets) {
-    std::size_t at = bucket.tag & (buckets.size() - 1);
-    while (buckets[at].ref != 0) at = (at + 1) & (buckets.size() - 1);
-    buckets[at] = bucket;
-  }
-  bucket_bytes_ += buckets.size() * sizeof(Bucket);
-  shard.buckets = std::move(buckets);
+  std::vector<Bucket> kept = std::exchange(shard.buckets, {});
+  std::erase_if(kept, [&](const Bucket& each) { return ref_in(each) == 0; });
+  shard.used = kept.size();
+  shard.buckets.resize(std::bit_ceil(std::max<std::size_t>(8, shard.used * 2)));
+  for (const Bucket& bucket : kept) shard.buckets[shard.find(bucket.tag)] = bucket;
+  bucket_bytes_ += shard.buckets.size() * sizeof(Bucket);
 }
 
 // Each step is done for all keys before the next one, so that their cache misses overlap.
@@ -147,12 +150,7 @@ bool Journal::prefetch(const SomeKeys& keys, Number from) const {
 Journal::Ref Journal::last_of(unsigned database, Bytes key) const {
   const auto [number, tag] = hash_of(database, key);
   if (shards_.empty() || shards_[number].buckets.empty()) return 0;
-  const std::vector<Bucket>& buckets = shards_[number].buckets;
-  for (std::size_t at = tag;; ++at) {
-    const Bucket& bucket = buckets[at & (buckets.size() - 1)];
-    if (bucket.ref == 0) return 0;
-    if (bucket.tag == tag) return ref_in(bucket);
-  }
+  return ref_in(shards_[number].buckets[shards_[number].find(tag)]);
 }
 
 Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
@@ -162,16 +160,13 @@ Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
   shards_.resize(kShards);
   Shard& shard = shards_[shard_number];
   if (shard.used * 4 >= shard.buckets.size() * 3) grow(shard);
-  for (std::size_t at = tag;; ++at) {
-    Bucket& bucket = shard.buckets[at & (shard.buckets.size() - 1)];
-    if (bucket.ref != 0 && bucket.tag != tag) continue;
-    if (bucket.ref == 0) ++shard.used;
-    const std::uint32_t kind =
-        ref_in(bucket) == 0 || bucket.kind == kind_of(write) ? kind_of(write) : 0;
-    const Ref ref = add_place(number, write, bucket);
-    bucket = {tag & kTagMax, kind & 7, static_cast<std::uint32_t>(ref)};
-    return ref;
-  }
+  Bucket& bucket = shard.buckets[shard.find(tag)];
+  if (bucket.ref == 0) ++shard.used;
+  const std::uint32_t kind =
+      ref_in(bucket) == 0 || bucket.kind == kind_of(write) ? kind_of(write) : 0;
+  const Ref ref = add_place(number, write, bucket);
+  bucket = {tag & kTagMax, kind & 7, static_cast<std::uint32_t>(ref)};
+  return ref;
 }
 
 Journal::Ref Journal::add_flush(Number number, const Write& write) {
@@ -206,9 +201,10 @@ bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visi
 }
 
 bool Journal::has_flush(unsigned database, Ref after, Ref before) const {
-  return std::any_of(std::ranges::upper_bound(flushes_, after, {}, &Flush::ref),
-                     std::ranges::lower_bound(flushes_, std::max(before, after + 1), {}, &Flush::ref),
-                     [&](const Flush& each) { return each.empties(database); });
+  return std::any_of(
+      std::ranges::upper_bound(flushes_, after, {}, &Flush::ref),
+      std::ranges::lower_bound(flushes_, std::max(before, after + 1), {}, &Flush::ref),
+      [&](const Flush& each) { return each.empties(database); });
 }
 
 // Adds the first and the last flush of each run between two refs, the latest first. The key has no

@@ -127,18 +127,10 @@ Progress Progress::slots() const {
   return result;
 }
 
-Progress Progress::only(const Progress& slots) const {
+Progress Progress::select(const Progress& slots, bool are_wanted) const {
   Progress result;
   walk(slots, [&](Slot first, Slot last, const Seen* ours, const Seen* theirs) {
-    if (ours != nullptr && theirs != nullptr) result.append({first, last, *ours});
-  });
-  return result;
-}
-
-Progress Progress::without(const Progress& slots) const {
-  Progress result;
-  walk(slots, [&](Slot first, Slot last, const Seen* ours, const Seen* theirs) {
-    if (ours != nullptr && theirs == nullptr) result.append({first, last, *ours});
+    if (ours != nullptr && (theirs != nullptr) == are_wanted) result.append({first, last, *ours});
   });
   return result;
 }

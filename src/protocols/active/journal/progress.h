@@ -104,8 +104,8 @@ class Progress {
            spans_[0].first == other.spans_[0].first && spans_[0].last == other.spans_[0].last;
   }
   Progress slots() const;
-  Progress only(const Progress& slots) const;
-  Progress without(const Progress& slots) const;
+  Progress only(const Progress& slots) const { return select(slots, true); }
+  Progress without(const Progress& slots) const { return select(slots, false); }
   // The result has the slots of this object.
   Progress common(const Progress& other) const;
   // Returns the slots in which `other` has writes that this object lacks.
@@ -125,6 +125,7 @@ class Progress {
   // Calls visit(first, last, ours, theirs) for each range in which one of the two has a span.
   template <class Visit>
   void walk(const Progress& other, const Visit& visit) const;
+  Progress select(const Progress& slots, bool are_wanted) const;
 
   std::vector<Span> spans_;
 };

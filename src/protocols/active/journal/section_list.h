@@ -47,10 +47,7 @@ class SectionList {
   const Checksums& begin_reading(Number number) const;
   Section at(Number number) const;
   bool has_all_slots(Number number) const {
-    return header(number).has_all_slots && !has_lost_slots(number);
-  }
-  bool has_lost_slots(Number number) const {
-    return !losses_.empty() && number < losses_.rbegin()->first;
+    return header(number).has_all_slots && (losses_.empty() || number >= losses_.rbegin()->first);
   }
 
   // The sum of Section::memory_bytes(), for all sections or for those on disk.

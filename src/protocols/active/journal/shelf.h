@@ -2,15 +2,14 @@
 //
 // A moved volume is a mapping of a file, so the merge need not know where a section lies. The files
 // have no names and end with the process, since snapshots and the append-only file store the
-// journal anyway. Whoever reads a volume checks those bytes (checksums.h). Damage ends the process,
-// as a read error of the disk does.
+// journal anyway. Whoever reads a volume checks those bytes (checksums.h).
 //
 // How it works An Appender fills one volume after another. The first volumes come from the heap, so
 //              a short journal costs no system calls. Further ones are Pages (base/pages.h), which
 //              keep their address when they are moved, so views of them stay valid. The shelf frees
 //              a volume when it holds the only reference to it.
 // Threads      None. The owner may move and release Pages on another thread.
-// Failure      A volume that cannot be moved stays in memory.
+// Failure      A volume that cannot be moved stays in memory. A read error ends the process.
 #pragma once
 
 #include <list>
@@ -100,7 +99,6 @@ class Appender {
  public:
   explicit Appender(Shelf& shelf) : shelf_(shelf) {}
   Appender(const Appender&) = delete;
-  Appender& operator=(const Appender&) = delete;
   ~Appender() { close(); }
 
   // Returns room in volume(), aligned for numbers. It may be written until the next call.
