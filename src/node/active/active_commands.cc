@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include "node/active/active_site.h"
-#include "node/active/homes.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
@@ -13,40 +12,43 @@ using namespace commands;
 
 namespace {
 
+using Client = const DeferredReply&;
+
 Result<> status(Call& call) {
   const std::string info = node_of(call).active_site().info();
   call.reply.bulk(info.empty() ? "active_state:off\r\n" : info);
   return {};
 }
 
-Result<> verify(Call& call) {
-  if (call.size() > 3) return fail(Errc::syntax);
+// Defers the reply, and calls work(site, client) on the main worker, inside the gate.
+Result<> hand_to_site(Call& call, auto work) {
   TRY(const DeferredReply client, defer_reply(call));
   Node& node = node_of(call);
-  const std::string site(call.size() > 2 ? call.arg(2) : "");
-  node.env().main_loop().post([&node, client, site] {
+  node.env().main_loop().post([&node, client, work = std::move(work)] {
     const Worker::Inside inside(node.main_worker());
-    node.active_site().verify(client, site);
+    work(node.active_site(), client);
   });
   return {};
 }
 
-void answer_done(const DeferredReply& client, const Result<>& done) {
+Result<> verify(Call& call) {
+  if (call.size() > 3) return fail(Errc::syntax);
+  const std::string name(call.size() > 2 ? call.arg(2) : "");
+  return hand_to_site(call, [name](ActiveSite& site, Client client) { site.verify(client, name); });
+}
+
+void answer_done(Client client, const Result<>& done) {
   if (!done) return answer_error(client, done.error().reply_line());
   answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
 }
 
 Result<> forget(Call& call) {
-  TRY(const DeferredReply client, defer_reply(call));
-  Node& node = node_of(call);
-  node.env().main_loop().post([&node, client, site = std::string(call.arg(2))] {
-    const Worker::Inside inside(node.main_worker());
-    answer_done(client, node.active_site().give_up(site));
+  return hand_to_site(call, [name = std::string(call.arg(2))](ActiveSite& site, Client client) {
+    answer_done(client, site.give_up(name));
   });
-  return {};
 }
 
-void answer_sites(const DeferredReply& client, const log::Release& reached) {
+void answer_sites(Client client, const log::Release& reached) {
   answer(client, [count = static_cast<std::int64_t>(reached.copies)](resp::ReplyWriter& reply) {
     reply.integer(count);
   });
@@ -89,49 +91,37 @@ Result<> waitsites(Call& call) {
 }
 
 Result<> peer(Call& call) {
-  TRY(const DeferredReply client, defer_reply(call));
-  Node& node = node_of(call);
   std::vector<std::string> words(call.words.begin() + 2, call.words.end());
-  node.env().main_loop().post([&node, client, words = std::move(words)] {
-    const Worker::Inside inside(node.main_worker());
-    node.active_site().serve(client, words);
+  return hand_to_site(call, [words = std::move(words)](ActiveSite& site, Client client) {
+    site.serve(client, words);
   });
-  return {};
 }
 
 Result<> home(Call& call) {
-  Node& node = node_of(call);
-  const config::ActiveSite& settings = node.settings().replication.active;
-  const Bytes site = call.arg(3);
+  const config::ActiveSite& settings = node_of(call).settings().replication.active;
+  const std::string pattern(call.arg(2)), name(call.arg(3));
   if (settings.name.empty() ||
-      (!site.empty() && site != settings.name &&
-       std::ranges::count(settings.peers, site, &config::ActiveSite::Peer::name) == 0))
-    return fail(fmt::format("No site is called '{}'.", site.substr(0, 128)));
-  TRY(const DeferredReply client, defer_reply(call));
-  node.env().main_loop().post(
-      [&node, client, pattern = std::string(call.arg(2)), name = std::string(site)] {
-        const Worker::Inside inside(node.main_worker());
-        answer_done(client, node.active_site().move_home(pattern, name));
-      });
-  return {};
+      (!name.empty() && name != settings.name &&
+       std::ranges::count(settings.peers, name, &config::ActiveSite::Peer::name) == 0))
+    return fail(fmt::format("No site is called '{}'.", name.substr(0, 128)));
+  return hand_to_site(call, [pattern, name](ActiveSite& site, Client client) {
+    answer_done(client, site.move_home(pattern, name));
+  });
 }
 
 Result<> delivery_to_home(Call& call) {
-  TRY(const DeferredReply client, defer_reply(call));
-  Node& node = node_of(call);
-  node.env().main_loop().post(
-      [&node, client, site = std::string(call.arg(2)), database = call.session.database,
-       keys = std::vector<std::string>(call.words.begin() + 3, call.words.end())] {
-        const Worker::Inside inside(node.main_worker());
-        const auto delivery = node.active_site().delivery_to(site, database, keys);
-        if (!delivery) return answer_error(client, delivery.error().reply_line());
-        answer(client, [offsets = *delivery](resp::ReplyWriter& reply) {
-          reply.array(2);
-          reply.integer(offsets.needed.bytes());
-          reply.integer(offsets.reached.bytes());
-        });
-      });
-  return {};
+  const std::string name(call.arg(2));
+  const std::vector<std::string> keys(call.words.begin() + 3, call.words.end());
+  const unsigned database = call.session.database;
+  return hand_to_site(call, [name, database, keys](ActiveSite& site, Client client) {
+    const auto delivery = site.delivery_to(name, database, keys);
+    if (!delivery) return answer_error(client, delivery.error().reply_line());
+    answer(client, [offsets = *delivery](resp::ReplyWriter& reply) {
+      reply.array(2);
+      reply.integer(offsets.needed.bytes());
+      reply.integer(offsets.reached.bytes());
+    });
+  });
 }
 
 Result<> homes(Call& call) {
@@ -149,12 +139,9 @@ Result<> homes(Call& call) {
 }
 
 Result<> conflicts(Call& call) {
-  std::int64_t count = 10;
   if (call.size() > 3) return fail(Errc::syntax);
-  if (call.size() == 3) {
-    TRY(count, call.int_arg(2));
-    if (count < 0) return fail("value is out of range, must be positive");
-  }
+  TRY(const std::int64_t count, call.size() == 3 ? call.int_arg(2) : 10);
+  if (count < 0) return fail("value is out of range, must be positive");
   ActiveSite& site = node_of(call).active_site();
   const auto all = site.is_on() ? site.data().conflicts() : std::deque<active::Conflict>();
   const std::size_t shown = std::min(all.size(), static_cast<std::size_t>(count));

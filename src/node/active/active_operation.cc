@@ -68,10 +68,6 @@ Result<ActiveSite::Delivery> ActiveSite::delivery_to(const std::string& site, un
   return delivery;
 }
 
-Result<> ActiveSite::judge_refusals() {
-  return leads_ ? catch_up_->judge_refusals(peers_) : Result<>();
-}
-
 // ---- Shutdown.
 
 void ActiveSite::mark_last_writes() {
@@ -90,8 +86,7 @@ bool ActiveSite::lacks_last_writes(const SitePeer& peer) {
 bool ActiveSite::do_sites_lag() {
   const Worker::Inside inside(node_.main_worker());
   return std::ranges::any_of(peers_, [&](const SitePeer& peer) {
-    return !peer.addresses().empty() && peer.state() > SiteLink::State::down &&
-           !data().site().given_up().contains(peer.name()) && lacks_last_writes(peer);
+    return peer.is_awaited_and_linked() && lacks_last_writes(peer);
   });
 }
 
@@ -100,7 +95,7 @@ void ActiveSite::report_lagging_sites() {
   if (peers_.empty()) return;
   std::size_t in_step = 0;
   for (SitePeer& peer : peers_) {
-    if (data().site().given_up().contains(peer.name())) continue;
+    if (peer.is_given_up()) continue;
     if (!lacks_last_writes(peer))
       ++in_step;
     else if (peer.state() == SiteLink::State::exchanging)

@@ -11,7 +11,6 @@
 
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
-#include "protocols/active/copies/copy.h"
 
 namespace banyan::node {
 
@@ -82,16 +81,12 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
       (node_.keyspace().has(store::rarity_of(values::Type::document)) ||
        node_.keyspace().has(store::rarity_of(values::Type::vector_set))))
     return fail(context_->refuse_documents(words[1]));
-  readmit(words[1]);
+  // A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
+  std::set<std::string> given_up = data().site().given_up();
+  if (given_up.erase(words[1]) > 0 && context_->may_write())
+    data().alone([&] { active::write_given_up(given_up, data()); });
   data().peers().on_standing(words[1], standing.has);
   return standing;
-}
-
-// A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
-void ActiveSite::readmit(const std::string& site) {
-  std::set<std::string> given_up = data().site().given_up();
-  if (given_up.erase(site) > 0 && context_->may_write())
-    data().alone([&] { active::write_given_up(given_up, data()); });
 }
 
 active::Plan ActiveSite::plan_for(const std::string& site, const active::Standing& asking) {

@@ -1,7 +1,6 @@
 #include "node/active/active_site.h"
 
 #include "base/amounts.h"
-#include "node/active/homes.h"
 #include "node/replication/replication.h"
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
@@ -22,6 +21,14 @@ void set_home(config::ActiveSite& settings, const std::string& pattern, const st
 }
 
 }  // namespace
+
+std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& settings) {
+  std::vector<config::ActiveSite::Home> homes = settings.homes;
+  std::ranges::sort(homes, {}, [](const config::ActiveSite::Home& home) {
+    return std::tuple(-std::ssize(home.pattern), Bytes(home.pattern), Bytes(home.site));
+  });
+  return homes;
+}
 
 // ---- The role.
 
@@ -65,8 +72,7 @@ void ActiveSite::set_leading(bool leads) {
     data().read();
     apply_homes();
     horizon_.emplace(*context_);
-  }
-  if (!leads) {
+  } else {
     data().begin_writer();
     feeds_->end_all();
     senders_->end_all();
@@ -311,16 +317,15 @@ void ActiveSite::tick() {
   if (context_->now() > context_->copies_until) context_->sent_copies.clear();
   context_->online.clear();
   context_->exchanging.clear();
-  for (SitePeer& peer : peers_)
-    if (const SiteLink::State state = peer.state();
-        !peer.addresses().empty() && state > SiteLink::State::down)
-      (state == SiteLink::State::exchanging ? context_->exchanging : context_->online)
-          .insert(peer.name());
+  for (SitePeer& peer : peers_) {
+    if (!peer.is_linked()) continue;
+    const bool exchanges = peer.state() == SiteLink::State::exchanging;
+    (exchanges ? context_->exchanging : context_->online).insert(peer.name());
+  }
   for (SitePeer& peer : watched_peers_) peer.watch();
   for (SitePeer& peer : peers_) {
     peer.tick();
-    lags = lags || (max_lag > 0ms && !data().site().given_up().contains(peer.name()) &&
-                    peer.lag_ms() > max_lag.count());
+    lags = lags || (max_lag > 0ms && !peer.is_given_up() && peer.lag_ms() > max_lag.count());
   }
   if (lags != node_.policy().site_lags)
     node_.main_worker().alone([&] {

@@ -22,6 +22,10 @@ struct SiteSlots {
   friend bool operator==(const SiteSlots&, const SiteSlots&) = default;
 };
 
+// The first of these homes that matches a key is its home. Longer patterns come first, and the
+// order of the settings is ignored, because it may differ between sites.
+std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& settings);
+
 class ActiveSite {
  public:
   explicit ActiveSite(Node& node) : node_(node), acknowledgements_(node) {}
@@ -70,7 +74,7 @@ class ActiveSite {
   // An empty `site` removes the home.
   Result<> move_home(const std::string& pattern, const std::string& site);
   // Fails if clients should use another site because this one is refused (catch_up.h).
-  Result<> judge_refusals();
+  Result<> judge_refusals() { return leads_ ? catch_up_->judge_refusals(peers_) : Result<>(); }
 
   // ---- For a shutdown (active_operation.cc). The first is called when writes have been paused.
   void mark_last_writes();
@@ -105,7 +109,6 @@ class ActiveSite {
   active::Slots send_piece(const DeferredReply& client, const active::Slots& slots,
                            const active::Standing& asking);
   Result<active::Standing> admit(std::span<const std::string> words);
-  void readmit(const std::string& site);
 
   Node& node_;
   std::unique_ptr<SiteContext> context_;

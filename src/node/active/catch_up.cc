@@ -5,10 +5,6 @@
 
 namespace banyan::node {
 
-bool CatchUp::is_awaited(const SitePeer& peer) const {
-  return !peer.addresses().empty() && !context_.data.site().given_up().contains(peer.name());
-}
-
 dispatch::SiteWait CatchUp::wait_for(const std::vector<Bytes>& sites) const {
   if (scope_ != Scope::nothing && !sites.empty()) {
     // A replica begins with PING, and a quorum group cannot confirm anything without its replicas.
@@ -37,7 +33,7 @@ dispatch::SiteWait CatchUp::before_leading(const std::list<SitePeer>& peers) {
   }
   std::vector<Bytes> sites;
   for (const SitePeer& peer : peers)
-    if (is_awaited(peer)) sites.emplace_back(peer.name());
+    if (peer.is_awaited()) sites.emplace_back(peer.name());
   return wait_for(sites);
 }
 
@@ -48,10 +44,10 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
   if (data.site().has_lost_data() && context_.may_write() &&
       context_.served == data.site().own_slots() &&
       std::ranges::all_of(peers, [&](const SitePeer& each) {
-        return !is_awaited(each) || each.has_nothing_more();
+        return !each.is_awaited() || each.has_nothing_more();
       }))
     data.alone([&] { data.site().write_lost({}, data); });
-  if (has_link(peers))
+  if (std::ranges::any_of(peers, &SitePeer::is_awaited_and_linked))
     was_refused_at_start_ = false;
   else if (scope_ == Scope::data)
     was_refused_at_start_ =
@@ -60,7 +56,7 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
   if (scope_ == Scope::nothing) return wait_for({});
   std::vector<Bytes> sites;
   for (const SitePeer& peer : peers) {
-    if (!is_awaited(peer) || peer.has_nothing_more()) continue;
+    if (!peer.is_awaited() || peer.has_nothing_more()) continue;
     sites.emplace_back(peer.name());
     if (peer.is_sending()) heard_at_ = now;
   }
@@ -76,20 +72,15 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
   return wait_for(sites);
 }
 
-bool CatchUp::has_link(const std::list<SitePeer>& peers) const {
-  return std::ranges::any_of(peers, [&](const SitePeer& peer) {
-    return is_awaited(peer) && peer.state() > SiteLink::State::down;
-  });
-}
-
 Result<> CatchUp::judge_refusals(const std::list<SitePeer>& peers) const {
+  const bool has_link = std::ranges::any_of(peers, &SitePeer::is_awaited_and_linked);
   for (const SitePeer& peer : peers) {
-    if (!is_awaited(peer) || peer.state() != SiteLink::State::refused) continue;
+    if (!peer.is_awaited() || peer.state() != SiteLink::State::refused) continue;
     // Of two sites with unrelated data, the worse one is that which was rebuilt, not restarted.
     const bool is_worse = std::ranges::any_of(peer.links(), &SiteLink::is_undecided)
                               ? !active::is_confirmed(context_.data.site())
                               : was_refused_at_start_ || peer.refuses_one_way();
-    if (std::ranges::any_of(peer.links(), &SiteLink::is_at_fault) || (is_worse && !has_link(peers)))
+    if (std::ranges::any_of(peer.links(), &SiteLink::is_at_fault) || (is_worse && !has_link))
       return fail(Errc::custom, fmt::format("REFUSED This site cannot link to {}: {}", peer.name(),
                                             peer.failing().error.cause()));
   }

@@ -32,8 +32,6 @@ class CatchUp {
  private:
   using Scope = dispatch::SiteWait::Scope;
   dispatch::SiteWait wait_for(const std::vector<Bytes>& sites) const;
-  bool is_awaited(const SitePeer& peer) const;
-  bool has_link(const std::list<SitePeer>& peers) const;
 
   SiteContext& context_;
   Scope scope_ = Scope::data;

@@ -15,6 +15,7 @@ static client::ConnectionSettings site_connection_settings(Node& node) {
 
 SiteConnection::SiteConnection(Node& node, const Address& to)
     : node_(node),
+      address_(to),
       incomplete_(node.keyspace().snapshots().memory()),
       connection_(node.main_worker().loop(), to, *this, site_connection_settings(node)) {
   const config::Replication& s = node.settings().replication;
@@ -23,9 +24,8 @@ SiteConnection::SiteConnection(Node& node, const Address& to)
   const std::string& password = is_own ? s.active_password : s.primary_password;
   std::vector<Bytes> words{"AUTH", password};
   if (!user.empty()) words.insert(words.begin() + 1, user);
-  if (!password.empty())
-    send(
-        words, [](const resp::Value&) {}, 1);
+  const auto ignore = [](const resp::Value&) {};
+  if (!password.empty()) send(words, ignore, 1);
 }
 
 void SiteConnection::ask(std::initializer_list<Bytes> words, const OnReply& on_reply,

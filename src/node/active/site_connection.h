@@ -19,6 +19,7 @@ class SiteConnection final : private client::ConnectionHandler {
   // connection fail. Whoever keeps a reply must charge its memory.
   using OnReply = std::function<void(resp::Value)>;
   void ask(std::initializer_list<Bytes> words, const OnReply& on_reply, std::size_t times = 1);
+  const Address& address() const { return address_; }
   std::size_t awaited() const { return connection_.awaited(); }
 
   void refuse(std::string cause) { failure_ = std::move(cause), is_refused_ = true; }
@@ -35,6 +36,7 @@ class SiteConnection final : private client::ConnectionHandler {
   void send(std::span<const Bytes> words, const OnReply& on_reply, std::size_t times);
 
   Node& node_;
+  const Address address_;
   store::Charge incomplete_;  // for the reply that is arriving
   client::Connection connection_;
   Instant asked_at_{};

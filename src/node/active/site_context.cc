@@ -27,8 +27,9 @@ void SiteContext::answer(const DeferredReply& client, std::string message,
                          std::shared_ptr<store::Charge> unsent,
                          std::optional<std::vector<std::string>> more) {
   store::Charge on_the_way(data.messages());
+  const bool compresses = node.settings().replication.active_compression;
   data.run_and_measure([&] {
-    message = for_sending(std::move(message));
+    if (compresses) message = active::compressed(std::move(message));
     on_the_way.set(message.capacity());
   });
   client.worker->loop().post([&env = node.env(), client, held = std::move(on_the_way),

@@ -54,10 +54,6 @@ struct SiteContext {
   std::string refuse_documents(const std::string& site);
   std::string too_old_text(const std::string& site);
 
-  std::string for_sending(std::string message) {
-    if (!node.settings().replication.active_compression) return message;
-    return active::compressed(std::move(message));
-  }
   // Replies to a request from another site, with the message alone, or with an array of the message
   // and `more`. Afterwards `unsent` holds the size of that client's output buffer. Only the
   // client's worker changes it.

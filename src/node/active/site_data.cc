@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "node/active/homes.h"
+#include "base/glob.h"
 #include "node/clients/worker.h"
 #include "resp/by_server.h"
 #include "resp/value.h"
@@ -306,7 +306,8 @@ void SiteData::on_conflict(active::Conflict conflict) {
 }
 
 void SiteData::on_lock(Bytes key) {
-  if (home_of(node_.settings().replication.active, key) != nullptr) return;
+  for (const config::ActiveSite::Home& home : node_.settings().replication.active.homes)
+    if (glob_match(home.pattern, key)) return;
   if (locks_.fetch_add(1, std::memory_order_relaxed) == 0)
     node_.logger().warning(
         "A client has used SET NX with a lifetime on a key without a home. If the key is a lock, "

@@ -108,18 +108,15 @@ void SiteDisk::catch_up(std::size_t other_bytes) {
 void SiteDisk::tick() {
   shelf_->set_limit(memory_for_journal(node_, *shelf_));
   shelf_->sweep();
-  if (active::Volumes idle = shelf_->take_idle(); !idle.empty())
-    thread_.offload(
-        [idle = std::move(idle)] {
-          for (const std::shared_ptr<active::Volume>& volume : idle) volume->pages->release();
-        },
-        [] {});
-  if (active::Volumes upcoming = shelf_->take_upcoming(); !upcoming.empty())
-    thread_.offload(
-        [upcoming = std::move(upcoming)] {
-          for (const std::shared_ptr<active::Volume>& each : upcoming) each->pages->read_ahead();
-        },
-        [] {});
+  const auto advise = [&](active::Volumes volumes, auto advice) {
+    if (volumes.empty()) return;
+    auto work = [volumes = std::move(volumes), advice] {
+      for (const auto& volume : volumes) std::invoke(advice, *volume->pages);
+    };
+    thread_.offload(std::move(work), [] {});
+  };
+  advise(shelf_->take_idle(), &Pages::release);
+  advise(shelf_->take_upcoming(), &Pages::read_ahead);
 }
 
 }  // namespace banyan::node

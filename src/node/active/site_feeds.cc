@@ -67,30 +67,25 @@ Instant SiteFeeds::followed_at(const std::string& site) const {
   return last;
 }
 
-void SiteFeeds::wake_at(Instant at) {
-  if (timer_ != TimerId::none) return;
-  timer_ = context_.node.main_worker().loop().call_at(at, [this] { timer_ = TimerId::none; });
-}
-
 bool SiteFeeds::on_turn() {
   const Instant now = context_.now();
   bool more = false;
-  for (auto each = feeds_.begin(); each != feeds_.end();) {
-    Feed& feed = each->second;
-    if (!feed.pull && now - feed.pulled_at > kFeedTimeout) {
-      each = feeds_.erase(each);
+  std::erase_if(feeds_, [&](const auto& each) {
+    return !each.second.pull && now - each.second.pulled_at > kFeedTimeout;
+  });
+  for (auto& [client, feed] : feeds_) {
+    if (!feed.pull) continue;
+    if (const Instant due = feed.sent_at + kSendPeriod; now < due) {
+      if (timer_ == TimerId::none)
+        timer_ =
+            context_.node.main_worker().loop().call_at(due, [this] { timer_ = TimerId::none; });
       continue;
     }
-    if (feed.pull && now < feed.sent_at + kSendPeriod) {
-      wake_at(feed.sent_at + kSendPeriod);
-    } else if (feed.pull) {
-      (void)context_.node.log().arm();  // so that writes of other workers wake this one
-      const bool has_news = feed.version != context_.version || context_.data.unread_bytes() > 0 ||
-                            !feed.uses.empty() || feed.next < context_.data.site().journal().end();
-      if (has_news || now >= feed.sent_at + kHeartbeatPeriod)
-        context_.data.run_and_measure([&] { more = send(feed) || more; });
-    }
-    ++each;
+    (void)context_.node.log().arm();  // so that writes of other workers wake this one
+    const bool has_news = feed.version != context_.version || context_.data.unread_bytes() > 0 ||
+                          !feed.uses.empty() || feed.next < context_.data.site().journal().end();
+    if (has_news || now >= feed.sent_at + kHeartbeatPeriod)
+      context_.data.run_and_measure([&] { more = send(feed) || more; });
   }
   return more;
 }

@@ -8,7 +8,6 @@
 #pragma once
 
 #include "node/active/site_context.h"
-#include "node/clients/deferred.h"
 
 namespace banyan::node {
 
@@ -55,7 +54,6 @@ class SiteFeeds {
     std::shared_ptr<store::Charge> unsent{};
   };
   bool send(Feed& feed);
-  void wake_at(Instant at);
 
   SiteContext& context_;
   std::map<std::uint64_t, Feed> feeds_;  // by client

@@ -101,8 +101,7 @@ void SiteLink::take_plan(const resp::Value& reply) {
     context_.node.logger().warning(
         "This site and {} each have data that the other never had, so this site copies that one by "
         "the last resort. Values that lose are saved to a file. Keys that were deleted while a "
-        "site "
-        "was forgotten can return.",
+        "site was forgotten can return.",
         site_);
   active::Site& site = context_.data.site();
   if (!site.has().has(their_rested_) && context_.may_write())

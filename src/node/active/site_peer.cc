@@ -38,7 +38,7 @@ bool SitePeer::refuses_one_way() const {
 
 const char* SitePeer::state_name() const {
   constexpr const char* kNames[] = {"refused", "down", "exchanging", "catching_up", "online"};
-  if (context_.data.site().given_up().contains(name_)) return "forgotten";
+  if (is_given_up()) return "forgotten";
   return addresses_.empty() ? "indirect" : kNames[static_cast<std::size_t>(state())];
 }
 
@@ -96,11 +96,11 @@ void SitePeer::watch() {
 }
 
 void SitePeer::drop_failed_questions() {
-  asked_.remove_if([this](Asked& its) {
-    if (!its.connection.has_failed()) return false;
-    failure_ = its.connection.failure();
-    failed_ = its.address;
-    is_refused_ = its.connection.is_refused();
+  asked_.remove_if([this](SiteConnection& its) {
+    if (!its.has_failed()) return false;
+    failure_ = its.failure();
+    failed_ = its.address();
+    is_refused_ = its.is_refused();
     return true;
   });
 }
@@ -114,26 +114,24 @@ std::vector<Address> SitePeer::known_addresses() const {
 }
 
 void SitePeer::ask_for_nodes() {
-  const bool is_linked = state() > SiteLink::State::down;
   drop_failed_questions();
   if (context_.now() < asks_at_) return;
   const std::vector<Address> all = known_addresses();
-  const auto has_answered = [](const Asked& its) { return its.connection.awaited() == 0; };
-  if (asked_.empty() || (!is_linked && all.size() > 1)) {
+  const auto has_answered = [](const SiteConnection& its) { return its.awaited() == 0; };
+  if (asked_.empty() || (!is_linked() && all.size() > 1)) {
     asked_.remove_if(has_answered);
     const Address& next = all[turn_++ % all.size()];
-    if (std::ranges::count(asked_, next, &Asked::address) > 0) return;
+    if (std::ranges::count(asked_, next, &SiteConnection::address) > 0) return;
     asked_.emplace_front(context_.node, next);
   } else {
     const auto kept = std::ranges::find_if(asked_, has_answered);
     if (kept == asked_.end()) return;
-    asked_.remove_if([&](const Asked& its) { return &its != &*kept; });
+    asked_.remove_if([&](const SiteConnection& its) { return &its != &*kept; });
   }
-  asks_at_ = context_.now() + (is_linked || is_refused_ ? 1s : 200ms);
-  Asked& asked = asked_.front();
-  asked.connection.ask({"NODES", name_}, [this, from = asked.address](const resp::Value& reply) {
-    take_nodes(from, reply);
-  });
+  asks_at_ = context_.now() + (is_linked() || is_refused_ ? 1s : 200ms);
+  SiteConnection& asked = asked_.front();
+  asked.ask({"NODES", name_},
+            [this, from = asked.address()](const resp::Value& reply) { take_nodes(from, reply); });
 }
 
 void SitePeer::take_nodes(const Address& from, const resp::Value& reply) {
@@ -174,7 +172,7 @@ void SitePeer::make_links() {
 // Returns true if the links fail for a new cause. While an attempt is in progress, the cause of the
 // last one stays.
 bool SitePeer::note_failure(SiteLink::State worst) {
-  if (worst > SiteLink::State::down || context_.data.site().given_up().contains(name_)) {
+  if (worst > SiteLink::State::down || is_given_up()) {
     failing_.error.clear();
     return false;
   }

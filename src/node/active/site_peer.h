@@ -29,6 +29,10 @@ class SitePeer {
   std::list<SiteLink>& links() { return links_; }
   const std::list<SiteLink>& links() const { return links_; }
   SiteLink::State state() const;
+  bool is_linked() const { return !addresses_.empty() && state() > SiteLink::State::down; }
+  bool is_given_up() const { return context_.data.site().given_up().contains(name_); }
+  bool is_awaited() const { return !addresses_.empty() && !is_given_up(); }
+  bool is_awaited_and_linked() const { return is_awaited() && is_linked(); }
   // See SiteLink. A site that is loading its data counts as sending.
   bool is_sending() const;
   bool has_nothing_more() const;
@@ -49,12 +53,6 @@ class SitePeer {
   void make_links();
 
  private:
-  struct Asked {
-    Asked(Node& node, const Address& to) : address(to), connection(node, to) {}
-    Address address;
-    SiteConnection connection;
-  };
-
   void drop_failed_questions();
   std::vector<Address> known_addresses() const;
   void ask_for_nodes();
@@ -70,8 +68,8 @@ class SitePeer {
   std::list<SiteLink> links_;
   std::uint64_t first_lacked_ = 0;  // the section that lag_ms() found last
 
-  std::list<Asked> asked_;  // at most one for each address
-  Address failed_;          // where failure_ came from
+  std::list<SiteConnection> asked_;  // at most one for each address
+  Address failed_;                   // where failure_ came from
   std::size_t turn_ = 0;
   Instant asks_at_{};
   std::string failure_;

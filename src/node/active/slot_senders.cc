@@ -15,11 +15,6 @@ SlotSenders::~SlotSenders() {
   for (Sender& sender : senders_) abandoned_.take(std::move(sender.walk));
 }
 
-void SlotSenders::Sender::on_chunk(const Chunk& chunk) {
-  chunks.push_back(chunk);
-  bytes += chunk->size();
-}
-
 void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots) {
   Node& node = context_.node;
   const active::Site& site = context_.data.site();
@@ -131,8 +126,7 @@ bool SlotSenders::step(Sender& sender) {
 }
 
 void SlotSenders::send(Sender& sender) {
-  const std::size_t most = sender.unpacked != nullptr ? 0 : kPartBytes;
-  const std::size_t size = std::min(sender.bytes, most);
+  const std::size_t size = sender.unpacked != nullptr ? 0 : std::min(sender.bytes, kPartBytes);
   std::string part(1, '\0');
   part.reserve(part.size() + size);
   sender.bytes -= size;

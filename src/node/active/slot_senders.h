@@ -12,7 +12,6 @@
 #include <list>
 
 #include "node/active/site_context.h"
-#include "node/clients/deferred.h"
 #include "node/storage/abandoned_walks.h"
 
 namespace banyan::node {
@@ -23,7 +22,6 @@ class SlotSenders {
       : context_(context), abandoned_(context.node.main_worker()) {}
   ~SlotSenders();
   SlotSenders(const SlotSenders&) = delete;
-  SlotSenders& operator=(const SlotSenders&) = delete;
 
   // Begins a snapshot of the slots, and replies to the client when the first part is ready. The
   // caller must be alone on the node.
@@ -38,7 +36,7 @@ class SlotSenders {
 
  private:
   struct Sender final : RdbTarget {
-    void on_chunk(const Chunk& chunk) override;
+    void on_chunk(const Chunk& chunk) override { bytes += chunks.emplace_back(chunk)->size(); }
     void on_end() override { has_ended = true; }
     void on_failure(const Error&) override { has_failed = true; }
     std::size_t bytes_behind() const override { return bytes; }
