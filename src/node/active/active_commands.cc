@@ -3,8 +3,8 @@
 
 #include "node/active/active_site.h"
 #include "node/clients/access.h"
-#include "node/clients/deferred.h"
 #include "node/families.h"
+#include "node/replication/await_copies.h"
 
 namespace banyan::node {
 
@@ -48,12 +48,6 @@ Result<> forget(Call& call) {
   });
 }
 
-void answer_sites(Client client, const log::Release& reached) {
-  answer(client, [count = static_cast<std::int64_t>(reached.copies)](resp::ReplyWriter& reply) {
-    reply.integer(count);
-  });
-}
-
 Result<> waitsites(Call& call) {
   Node& node = node_of(call);
   TRY(const std::int64_t sites, call.int_arg(1));
@@ -64,29 +58,8 @@ Result<> waitsites(Call& call) {
   log::Need need{.offset = log::Offset(call.session.last_write_offset),
                  .copies = static_cast<std::size_t>(std::max<std::int64_t>(sites, 0))};
   if (timeout > 0ms) need.deadline = client.worker->loop().precise_now() + timeout;
-  if (client.part != 0) {  // inside a transaction, the command does not block
-    node.env().main_loop().post([&node, client, need] {
-      answer_sites(client, node.active_site().acknowledgements().reached(need));
-    });
-    return {};
-  }
-  auto& session = static_cast<ClientSession&>(call.session);
-  session.unblock = [&node, &session, client, need](Unblock how) {
-    const DeferredReply unblocked = take_over(client, session);
-    node.env().main_loop().post([&node, unblocked, need, how] {
-      (void)node.active_site().acknowledgements().cancel(unblocked.id);
-      if (how == Unblock::error)
-        return answer_error(unblocked, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
-      answer_sites(unblocked, node.active_site().acknowledgements().reached(need));
-    });
-  };
-  node.env().main_loop().post([&node, client, need] {
-    node.active_site().acknowledgements().wait(
-        need, client.id, [client](const log::Release& release) {
-          if (release.why != log::Release::Why::role_changed) return answer_sites(client, release);
-          answer_error(client, "UNBLOCKED this node is a replica now", true);
-        });
-  });
+  await_copies(call, client, node.active_site().acknowledgements(), need,
+               "UNBLOCKED this node is a replica now");
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
+#include "node/replication/await_copies.h"
 #include "node/replication/replication.h"
 #include "node/storage/persistence.h"
 
@@ -325,35 +326,9 @@ Result<> wait_for_copies(Call& call, std::size_t copies_at, bool on_disk, bool l
                                        ? std::nullopt
                                        : std::optional(client.worker->loop().precise_now() +
                                                        std::chrono::milliseconds(*timeout))};
-  // In a transaction, WAIT replies at once with the present number.
-  if (client.part != 0) {
-    node.env().main_loop().post([&node, client, need, on_disk] {
-      answer_copies(client, node.acknowledgements().reached(need), on_disk);
-    });
-    return {};
-  }
-  auto& session = static_cast<ClientSession&>(call.session);
-  session.unblock = [&node, &session, client, need, on_disk](Unblock how) {
-    const DeferredReply unblocked = take_over(client, session);
-    node.env().main_loop().post([&node, unblocked, need, on_disk, how] {
-      (void)node.acknowledgements().cancel(unblocked.id);
-      if (how == Unblock::error)
-        return answer_error(unblocked, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
-      answer_copies(unblocked, node.acknowledgements().reached(need), on_disk);
-    });
-  };
-  node.env().main_loop().post([&node, client, need, on_disk] {
-    node.acknowledgements().wait(need, client.id, [client, on_disk](const log::Release& release) {
-      if (release.why == log::Release::Why::local_disk_gone)
-        return answer_error(client, "ERR " + std::string(kNoLocalFile));
-      if (release.why != log::Release::Why::role_changed)
-        return answer_copies(client, release, on_disk);
-      answer_error(client,
-                   "UNBLOCKED force unblock from blocking operation, instance state changed "
-                   "(master -> replica?)",
-                   true);
-    });
-  });
+  await_copies(call, client, node.acknowledgements(), need,
+               "UNBLOCKED force unblock from blocking operation, instance state changed "
+               "(master -> replica?)");
   return {};
 }
 
@@ -474,6 +449,37 @@ constexpr CommandSpec kTable[] = {
 static_assert(valid(kTable));
 
 }  // namespace
+
+void await_copies(Call& call, const DeferredReply& client, Acknowledgements& copies,
+                  const log::Need& need, const char* if_demoted) {
+  Node& node = node_of(call);
+  const bool on_disk = need.copies_on_disk;
+  // In a transaction, the command replies at once with the present number.
+  if (client.part != 0) {
+    node.env().main_loop().post(
+        [&copies, client, need, on_disk] { answer_copies(client, copies.reached(need), on_disk); });
+    return;
+  }
+  auto& session = static_cast<ClientSession&>(call.session);
+  session.unblock = [&node, &copies, &session, client, need, on_disk](Unblock how) {
+    const DeferredReply unblocked = take_over(client, session);
+    node.env().main_loop().post([&copies, unblocked, need, on_disk, how] {
+      (void)copies.cancel(unblocked.id);
+      if (how == Unblock::error)
+        return answer_error(unblocked, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+      answer_copies(unblocked, copies.reached(need), on_disk);
+    });
+  };
+  node.env().main_loop().post([&copies, client, need, on_disk, if_demoted] {
+    copies.wait(need, client.id, [client, on_disk, if_demoted](const log::Release& release) {
+      if (release.why == log::Release::Why::local_disk_gone)
+        return answer_error(client, "ERR " + std::string(kNoLocalFile));
+      if (release.why != log::Release::Why::role_changed)
+        return answer_copies(client, release, on_disk);
+      answer_error(client, if_demoted, true);
+    });
+  });
+}
 
 Family replication_commands() { return kTable; }
 
