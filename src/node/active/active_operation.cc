@@ -9,8 +9,8 @@ namespace banyan::node {
 static auto no_site(Bytes name) { return fail(fmt::format("No other site is called '{}'.", name)); }
 
 void ActiveSite::verify(const DeferredReply& client, Bytes site) {
-  const auto peer = std::ranges::find_if(
-      peers_, [&](const SitePeer& each) { return site.empty() || each.name() == site; });
+  const auto peer =
+      site.empty() ? peers_.begin() : std::ranges::find(peers_, site, &SitePeer::name);
   if (site.empty() && peers_.size() > 1)
     return answer_error(client, "ERR There are several other sites. Name the one to compare with.");
   if (peer == peers_.end() && !site.empty())
@@ -50,8 +50,7 @@ Result<ActiveSite::Delivery> ActiveSite::delivery_to(const std::string& site, un
                                                      std::span<const std::string> keys) {
   if (!is_on() || !has_started_ || !leads_) return fail("This node is not the primary of a site.");
   const auto peer = std::ranges::find(peers_, site, &SitePeer::name);
-  if (peer == peers_.end())
-    return fail(fmt::format("No other site is called '{}'.", site.substr(0, 128)));
+  if (peer == peers_.end()) return no_site(site.substr(0, 128));
   Delivery delivery{.needed = node_.log().next(), .reached = log::Offset(0)};
   read_log();
   if (data().peers().has_reported(site))
@@ -107,8 +106,6 @@ void ActiveSite::report_lagging_sites() {
   }
   node_.logger().notice("At shutdown, {} of {} other sites are in sync.", in_step, peers_.size());
 }
-
-// ---- INFO.
 
 std::string ActiveSite::info() {
   if (!is_on()) return "";

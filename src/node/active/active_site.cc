@@ -7,20 +7,17 @@
 
 namespace banyan::node {
 
-namespace {
-
 constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
 constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
 // Sections that stay in the journal this long indicate that a site is disconnected. The merge will
 // need their index, so it is built in advance.
 constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
 
-void set_home(config::ActiveSite& settings, const std::string& pattern, const std::string& site) {
+static void set_home(config::ActiveSite& settings, const std::string& pattern,
+                     const std::string& site) {
   std::erase_if(settings.homes, [&](const auto& home) { return home.pattern == pattern; });
   if (!site.empty()) settings.homes.push_back({pattern, site});
 }
-
-}  // namespace
 
 std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& settings) {
   std::vector<config::ActiveSite::Home> homes = settings.homes;

@@ -49,10 +49,9 @@ dispatch::SiteWait CatchUp::while_leading(const std::list<SitePeer>& peers) {
     data.alone([&] { data.site().write_lost({}, data); });
   if (std::ranges::any_of(peers, &SitePeer::is_awaited_and_linked))
     was_refused_at_start_ = false;
-  else if (scope_ == Scope::data)
-    was_refused_at_start_ =
-        was_refused_at_start_ ||
-        std::ranges::count(peers, SiteLink::State::refused, &SitePeer::state) > 0;
+  else if (scope_ == Scope::data &&
+           std::ranges::count(peers, SiteLink::State::refused, &SitePeer::state) > 0)
+    was_refused_at_start_ = true;
   if (scope_ == Scope::nothing) return wait_for({});
   std::vector<Bytes> sites;
   for (const SitePeer& peer : peers) {

@@ -6,11 +6,10 @@
 #include "node/storage/eviction.h"
 
 namespace banyan::node {
-namespace {
 
 // The journal must not take the memory that the writes of clients need. Within a budget, it gets
 // what the other users leave, as data in transit do.
-std::size_t memory_for_journal(Node& node, const active::Shelf& shelf) {
+static std::size_t memory_for_journal(Node& node, const active::Shelf& shelf) {
   const std::int64_t wanted = node.settings().replication.active_backlog_bytes;
   const Eviction& eviction = node.eviction();
   if (!eviction.guard().is_on()) return static_cast<std::size_t>(wanted);
@@ -20,8 +19,6 @@ std::size_t memory_for_journal(Node& node, const active::Shelf& shelf) {
   return static_cast<std::size_t>(
       std::min(wanted, std::max(spare, eviction.budget().transit_min())));
 }
-
-}  // namespace
 
 SiteDisk::SiteDisk(Node& node) : node_(node) {
   thread_.start("journal");

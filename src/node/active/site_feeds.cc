@@ -4,8 +4,6 @@
 
 namespace banyan::node {
 
-namespace {
-
 constexpr Duration kSendPeriod = 2ms, kFeedTimeout = 60s;
 // Expired keys wait for the clocks that a heartbeat carries.
 constexpr Duration kHeartbeatPeriod = 200ms;
@@ -14,8 +12,6 @@ constexpr Duration kOverlapMax = 2s;
 constexpr std::size_t kAnswerBytes = 64 * 1024, kAnswerBytesMax = 1024 * 1024,
                       kSectionsLookedAt = 512;
 constexpr const char* kFollowAnew = "TRYAGAIN The slots or the role of this node have changed";
-
-}  // namespace
 
 SiteFeeds::~SiteFeeds() { context_.node.env().main_loop().cancel(timer_); }
 
@@ -98,11 +94,12 @@ void SiteFeeds::queue_use(active::Slot slot, Bytes use) {
 
 // Returns true if there are sections that it has not examined yet.
 bool SiteFeeds::send(Feed& feed) {
-  if (!feed.has.without(context_.served.without(context_.copying).without(context_.copied))
-           .empty()) {
-    answer_error(*std::exchange(feed.pull, std::nullopt), kFollowAnew, true);
+  const auto refuse = [&](std::string error) {
+    answer_error(*std::exchange(feed.pull, std::nullopt), std::move(error), true);
     return false;
-  }
+  };
+  const active::Slots sent = context_.served.without(context_.copying).without(context_.copied);
+  if (!feed.has.without(sent).empty()) return refuse(kFollowAnew);
   context_.data.read();
   const active::Journal& journal = context_.data.site().journal();
   active::Packer out;
@@ -120,11 +117,8 @@ bool SiteFeeds::send(Feed& feed) {
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
     if (lacking.empty()) continue;
-    if (feed.protocol < active::kProtocolOfDocuments && has_documents(section)) {
-      answer_error(*std::exchange(feed.pull, std::nullopt),
-                   "ERR " + context_.refuse_documents(feed.site), true);
-      return false;
-    }
+    if (feed.protocol < active::kProtocolOfDocuments && has_documents(section))
+      return refuse("ERR " + context_.refuse_documents(feed.site));
     out.number(1);
     section.had->without(lacking).empty() ? section.pack(out) : section.narrowed(lacking).pack(out);
   }

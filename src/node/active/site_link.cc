@@ -11,15 +11,11 @@ namespace banyan::node {
 
 using active::Slots;
 
-namespace {
-
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
 constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
 constexpr Duration kPreparationSlice = 1ms;
 // This many outstanding requests are enough for a round trip of half a second.
 constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
-
-}  // namespace
 
 SiteLink::SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Address address,
                    Slots slots)
@@ -267,10 +263,9 @@ bool SiteLink::is_turn_to_copy() const {
 }
 
 void SiteLink::ask_for_copy() {
-  if (to_copy_.empty() || is_blocked() || copy_ || receiver_ ||
-      (copy_connection_ && copy_connection_->awaited() > 0))
-    return;
-  if (!is_turn_to_copy()) return;
+  const bool is_under_way =
+      copy_ || receiver_ || (copy_connection_ && copy_connection_->awaited() > 0);
+  if (to_copy_.empty() || is_blocked() || is_under_way || !is_turn_to_copy()) return;
   if (std::exchange(context_.copier, this) == nullptr) {
     // The copy replaces writes of this site that other sites may still have under their positions.
     // A new writer ensures that those positions are not used again.

@@ -95,7 +95,7 @@ void SitePeer::watch() {
   if (!addresses_.empty()) ask_for_nodes();
 }
 
-void SitePeer::drop_failed_questions() {
+void SitePeer::ask_for_nodes() {
   asked_.remove_if([this](SiteConnection& its) {
     if (!its.has_failed()) return false;
     failure_ = its.failure();
@@ -103,20 +103,11 @@ void SitePeer::drop_failed_questions() {
     is_refused_ = its.is_refused();
     return true;
   });
-}
-
-std::vector<Address> SitePeer::known_addresses() const {
+  if (context_.now() < asks_at_) return;
   std::vector<Address> all = addresses_;
   for (const SiteNode& node : nodes_)
     if (const Address address{node.host, node.port, {}}; std::ranges::count(all, address) == 0)
       all.push_back(address);
-  return all;
-}
-
-void SitePeer::ask_for_nodes() {
-  drop_failed_questions();
-  if (context_.now() < asks_at_) return;
-  const std::vector<Address> all = known_addresses();
   const auto has_answered = [](const SiteConnection& its) { return its.awaited() == 0; };
   if (asked_.empty() || (!is_linked() && all.size() > 1)) {
     asked_.remove_if(has_answered);

@@ -53,8 +53,6 @@ class SitePeer {
   void make_links();
 
  private:
-  void drop_failed_questions();
-  std::vector<Address> known_addresses() const;
   void ask_for_nodes();
   void take_nodes(const Address& from, const resp::Value& reply);
   void report_state();

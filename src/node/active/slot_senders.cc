@@ -2,14 +2,10 @@
 
 namespace banyan::node {
 
-namespace {
-
 // A walk pauses when more than this is waiting in its target.
 constexpr std::size_t kPartBytes = 1024 * 1024;
 constexpr Duration kPartWaitMax = 1s, kSenderTimeout = 10s;
 constexpr const char* kCopyAnew = "TRYAGAIN This node is not sending a copy to this client";
-
-}  // namespace
 
 SlotSenders::~SlotSenders() {
   for (Sender& sender : senders_) abandoned_.take(std::move(sender.walk));
@@ -64,20 +60,15 @@ void SlotSenders::end_all() {
   senders_.clear();
 }
 
-std::optional<active::Time> SlotSenders::earliest_snapshot_time() const {
-  return senders_.empty() ? std::nullopt : std::optional(senders_.front().snapshot_time);
-}
-
 bool SlotSenders::on_turn() {
   bool more = !abandoned_.empty() && abandoned_.step();
   const Instant now = context_.now();
-  for (auto each = senders_.begin(); each != senders_.end();) {
-    Sender& sender = *each;
-    if (!sender.asking && now > sender.asked_at + kSenderTimeout) {
-      end(sender);
-      each = senders_.erase(each);
-      continue;
-    }
+  senders_.remove_if([&](Sender& sender) {
+    if (sender.asking || now <= sender.asked_at + kSenderTimeout) return false;
+    end(sender);
+    return true;
+  });
+  for (Sender& sender : senders_) {
     more = more || sender.unpacked != nullptr;
     if (sender.unpacked != nullptr)
       context_.data.run_and_measure([&] {
@@ -91,7 +82,6 @@ bool SlotSenders::on_turn() {
       context_.data.run_and_measure([&] { send(sender); });
       more = true;
     }
-    ++each;
   }
   return more;
 }

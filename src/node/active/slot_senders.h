@@ -3,8 +3,7 @@
 //
 // How it works A snapshot of the slot is written as fast as the other site requests parts. A reply
 //              is sent when its part is full or is the last one, or after a second. It begins with
-//              1 if it is the last part, and with 0 otherwise. The other site keeps sending
-//              requests until it has applied the copy.
+//              1 if it is the last part, and with 0 otherwise.
 // Threads      The main worker's thread, inside the gate.
 // Failure      A copy is abandoned if no request for it has arrived for some seconds.
 #pragma once
@@ -32,7 +31,9 @@ class SlotSenders {
   // Returns the time of the oldest snapshot that is being sent, or nullopt if there is none. The
   // journal must keep all writes from that time on, because the other sites will need them after
   // their copies.
-  std::optional<active::Time> earliest_snapshot_time() const;
+  std::optional<active::Time> earliest_snapshot_time() const {
+    return senders_.empty() ? std::nullopt : std::optional(senders_.front().snapshot_time);
+  }
 
  private:
   struct Sender final : RdbTarget {

@@ -127,21 +127,17 @@ void append_as_cells(std::string& commands, const store::Entry& entry) {
 }
 
 std::string whole_commands(Bytes key, const store::Entry* entry) {
-  std::string value, commands;
-  if (entry != nullptr && entry->is_string()) {
+  if (entry == nullptr) return resp::encode_command({"DEL", key});
+  if (entry->is_string()) {
     IntegerText room;
-    const std::string at = std::to_string(entry->expiry());
-    Command words{"SET", key, entry->text(room)};
-    if (entry->has_expiry()) words.insert(words.end(), {"PXAT", at});
-    resp::append_command(commands, words);
-    return commands;
+    const Bytes text = entry->text(room);
+    if (!entry->has_expiry()) return resp::encode_command({"SET", key, text});
+    return resp::encode_command({"SET", key, text, "PXAT", std::to_string(entry->expiry())});
   }
-  if (entry != nullptr) {
-    append_as_cells(value, *entry);
-    resp::append_command(commands, {"PING", note_text(Note::whole, std::to_string(value.size()))});
-  }
-  resp::append_command(commands, {"DEL", key});
-  return commands += value;
+  std::string value;
+  append_as_cells(value, *entry);
+  return resp::encode_command({"PING", note_text(Note::whole, std::to_string(value.size()))}) +
+         resp::encode_command({"DEL", key}) + value;
 }
 
 std::string groups_text(const store::Entry& entry) {

@@ -20,7 +20,7 @@ std::optional<values::StreamId> position_in(const Write& write) {
 }
 
 const values::StreamGroup* find_group(const KeyPlace& place, Bytes name) {
-  const values::StreamValue* const stream = place.out.data().find_stream(place.database, place.key);
+  const values::StreamValue* const stream = place.stream();
   return stream != nullptr ? stream->find_group(name) : nullptr;
 }
 
@@ -118,18 +118,17 @@ bool GroupHistory::has_missed(Id id, const Dot& added) const {
 std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place,
                                                                  Bytes name) {
   if (!std::exchange(is_changed_, false)) return {};
-  const auto& [database, key, out] = place;
   if (std::exchange(is_removed_, false) && find_group(place, name) != nullptr)
-    out.run(database, {"XGROUP", "DESTROY", key, name});
+    place.run({"XGROUP", "DESTROY", place.key, name});
   if (!creations_.empty() && find_group(place, name) == nullptr)
-    out.run(database, {"XGROUP", "CREATE", key, name, "0", "MKSTREAM"});
+    place.run({"XGROUP", "CREATE", place.key, name, "0", "MKSTREAM"});
   const values::StreamGroup* const group = find_group(place, name);
   const Id from = group != nullptr ? group->last_id : Id();
   for (const Id id : std::exchange(changed_, {})) {
     if (const std::vector<Claim>& claims = deliveries_.at(id).claims; !claims.empty())
-      out.run_all(database, std::ranges::max(claims).command);
+      place.out.run_all(place.database, std::ranges::max(claims).command);
     else
-      out.run(database, {"XACK", key, name, values::StreamIdText(id).text()});
+      place.run({"XACK", place.key, name, values::StreamIdText(id).text()});
   }
   show_consumers(place, name);
   const bool has_moved = std::exchange(has_moved_, false) && !positions_.empty();
@@ -139,7 +138,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   const Id to =
       has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
   if (from != to || find_group(place, name)->last_id != to)
-    out.run(database, {"XGROUP", "SETID", key, name, values::StreamIdText(to).text()});
+    place.run({"XGROUP", "SETID", place.key, name, values::StreamIdText(to).text()});
   return {from, to};
 }
 

@@ -22,6 +22,9 @@ struct KeyPlace {
   unsigned database;
   Bytes key;
   Block& out;
+
+  const values::StreamValue* stream() const { return out.data().find_stream(database, key); }
+  void run(std::initializer_list<Bytes> words) const { out.run(database, words); }
 };
 
 class GroupHistory {

@@ -2,19 +2,37 @@
 // primary.
 #include "protocols/active/site.h"
 
+#include "base/after_step.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
-
-namespace {
 
 // Sections are kept small, because another site merges each of them in one step.
 constexpr std::size_t kSectionBytes = 4096;
 // A larger step may be a jump of the wall clock.
 constexpr Time kClockStepMax = 60'000 * kTimePerMs;
 
-}  // namespace
+// The invariants that site.h states, as checks.
+class Site::Invariants {
+ public:
+  explicit Invariants(const Site& site) : site_(site), clock_(site.clock_) {}
+  void check() const {
+    CHECK(site_.trimmed_.has(site_.rested_));
+    CHECK(site_.has_.has(site_.trimmed_));
+    CHECK(site_.own_slots_.without(site_.has_).empty());
+    CHECK(site_.clock_ >= clock_);
+    if (site_.journal_.empty()) return;
+    // The site has the writes of its journal, and all that their writers had seen.
+    const Section last = site_.journal_.last();
+    CHECK(site_.has_.has(last.needed()) && last.is_in(site_.has_));
+  }
+
+ private:
+  const Site& site_;
+  Time clock_;
+};
 
 Site::Site(std::string name, const HashSecret& secret, std::shared_ptr<Shelf> shelf)
     : name_(std::move(name)), journal_(secret, std::move(shelf)), merge_(name_, journal_) {}

@@ -14,7 +14,6 @@
 // Failure      Notes that cannot be read are ignored.
 #pragma once
 
-#include "base/after_step.h"
 #include "protocols/active/home_moves.h"
 #include "protocols/active/merge.h"
 #include "protocols/active/saved_site.h"
@@ -197,16 +196,5 @@ class Site {
 // What a primary logs about the other sites. Site::given_up() and Site::protocols() then return it.
 void write_given_up(const std::set<std::string>& sites, Data& data);
 void write_protocols(const Protocols& protocols, Data& data);
-
-// The invariants above, as checks (invariants.cc).
-class Site::Invariants {
- public:
-  explicit Invariants(const Site& site) : site_(site), clock_(site.clock_) {}
-  void check() const;
-
- private:
-  const Site& site_;
-  Time clock_;
-};
 
 }  // namespace banyan::active

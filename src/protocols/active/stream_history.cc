@@ -33,31 +33,29 @@ std::map<StreamId, std::string> entries_as_commands(const StreamValue& stream, B
   return commands;
 }
 
-void delete_entries(Block& out, unsigned database, Bytes key, const std::vector<StreamId>& ids) {
+void delete_entries(const KeyPlace& place, const std::vector<StreamId>& ids) {
   if (ids.empty()) return;
-  std::vector<std::string> words{"XDEL", std::string(key)};
+  std::vector<std::string> words{"XDEL", std::string(place.key)};
   for (const StreamId id : ids) words.push_back(text_of(id));
-  out.run(database, Command(words.begin(), words.end()));
+  place.out.run(place.database, Command(words.begin(), words.end()));
 }
 
 void make_empty(const KeyPlace& place) {
-  const auto& [database, key, out] = place;
-  out.run(database, {"XGROUP", "CREATE", key, streams::kLateConsumer, "0", "MKSTREAM"});
-  out.run(database, {"XGROUP", "DESTROY", key, streams::kLateConsumer});
+  place.run({"XGROUP", "CREATE", place.key, streams::kLateConsumer, "0", "MKSTREAM"});
+  place.run({"XGROUP", "DESTROY", place.key, streams::kLateConsumer});
 }
 
 // A group whose position is at or after an inserted entry no longer knows how many entries it has
 // read, so its counter is reset.
 void forget_counts(const KeyPlace& place, StreamId inserted) {
-  const auto& [database, key, out] = place;
-  const StreamValue* const stream = out.data().find_stream(database, key);
+  const StreamValue* const stream = place.stream();
   if (stream == nullptr) return;
   std::vector<std::pair<std::string, StreamId>> groups;
   for (const auto& [name, group] : stream->groups())
     if (group.last_id >= inserted && group.entries_read != values::StreamGroup::kReadUnknown)
       groups.emplace_back(name, group.last_id);
   for (const auto& [name, id] : groups)
-    out.run(database, {"XGROUP", "SETID", key, name, text_of(id)});
+    place.run({"XGROUP", "SETID", place.key, name, text_of(id)});
 }
 
 // Returns the words that follow the ID in an XADD command.
@@ -176,8 +174,7 @@ std::string StreamHistory::show(const KeyPlace& place) {
   if (std::exchange(is_removed_, false)) {
     make_anew(place);
   } else {
-    if (is_made_ && place.out.data().find_stream(place.database, place.key) == nullptr)
-      make_empty(place);
+    if (is_made_ && place.stream() == nullptr) make_empty(place);
     show_removals(place);
     show_entries(place);
     for (const Bytes command : new_last_ids_) place.out.run_all(place.database, command);
@@ -193,22 +190,20 @@ std::string StreamHistory::show(const KeyPlace& place) {
 }
 
 void StreamHistory::make_anew(const KeyPlace& place) {
-  const auto& [database, key, out] = place;
-  if (out.data().find_stream(database, key) != nullptr) out.run(database, {"DEL", key});
+  if (place.stream() != nullptr) place.run({"DEL", place.key});
   if (!exists()) return;
   make_empty(place);
   for (const auto& [id, values] : entries_)
-    out.run_all(database, std::ranges::max(values, {}, &Kept::dot).command);
+    place.out.run_all(place.database, std::ranges::max(values, {}, &Kept::dot).command);
   Id last;
   for (const auto& [dot, id] : additions_) last = std::max(last, id);
-  out.run(database, {"XSETID", key, text_of(last)});
+  place.run({"XSETID", place.key, text_of(last)});
   std::ranges::sort(last_ids_, {}, &Kept::dot);
-  for (const Kept& write : last_ids_) out.run_all(database, write.command);
+  for (const Kept& write : last_ids_) place.out.run_all(place.database, write.command);
 }
 
 void StreamHistory::show_removals(const KeyPlace& place) {
-  const auto& [database, key, out] = place;
-  const StreamValue* const stream = out.data().find_stream(database, key);
+  const StreamValue* const stream = place.stream();
   if (stream == nullptr) return;
   std::vector<Id> ids;
   for (const Id id : changed_)
@@ -221,12 +216,11 @@ void StreamHistory::show_removals(const KeyPlace& place) {
     spares_some ? ids.push_back(id) : void(++trimmed);
   }
   const std::string size = std::to_string(stream->size() - ids.size() - trimmed);
-  delete_entries(out, database, key, ids);
-  if (trimmed > 0) out.run(database, {"XTRIM", key, "MAXLEN", size});
+  delete_entries(place, ids);
+  if (trimmed > 0) place.run({"XTRIM", place.key, "MAXLEN", size});
 }
 
 void StreamHistory::show_entries(const KeyPlace& place) {
-  const auto& [database, key, out] = place;
   std::map<Id, std::string> commands;
   Id last;  // includes the IDs of entries that were deleted again
   for (const Id id : changed_)
@@ -236,33 +230,33 @@ void StreamHistory::show_entries(const KeyPlace& place) {
     if (!changed_.contains(addition->second) && !addition->second.is_zero()) break;
     last = std::max(last, addition->second);
   }
-  const StreamValue* stream = out.data().find_stream(database, key);
+  const StreamValue* stream = place.stream();
   const std::map<Id, std::string> added = commands;
   StreamValue::Counters counters = stream != nullptr ? stream->counters() : StreamValue::Counters();
   const bool inserts_before_end =
       stream != nullptr && !added.empty() && added.begin()->first <= stream->last_id();
   if (inserts_before_end) {
     std::vector<Id> later;
-    for (auto& [id, command] : entries_as_commands(*stream, key, added.begin()->first)) {
+    for (auto& [id, command] : entries_as_commands(*stream, place.key, added.begin()->first)) {
       later.push_back(id);
       commands[id] = std::move(command);
     }
-    delete_entries(out, database, key, later);
+    delete_entries(place, later);
     // XSETID cannot lower the last ID below the highest deleted ID, so that is lowered first.
-    out.run(database, {"XSETID", key, text_of(counters.last_id), "MAXDELETEDID", "0-1"});
-    out.run(database, {"XSETID", key, text_of(added.begin()->first.previous().value_or(Id()))});
+    place.run({"XSETID", place.key, text_of(counters.last_id), "MAXDELETEDID", "0-1"});
+    place.run({"XSETID", place.key, text_of(added.begin()->first.previous().value_or(Id()))});
   }
-  for (const auto& [id, command] : commands) out.run_all(database, command);
-  stream = out.data().find_stream(database, key);
+  for (const auto& [id, command] : commands) place.out.run_all(place.database, command);
+  stream = place.stream();
   const std::uint64_t count = counters.entries_added + new_entries_;
   if (stream != nullptr && (inserts_before_end || stream->counters().entries_added != count))
-    out.run(database,
-            {"XSETID", key, text_of(std::max(counters.last_id, stream->last_id())), "ENTRIESADDED",
-             std::to_string(count), "MAXDELETEDID", text_of(counters.max_deleted_id)});
+    place.run({"XSETID", place.key, text_of(std::max(counters.last_id, stream->last_id())),
+               "ENTRIESADDED", std::to_string(count), "MAXDELETEDID",
+               text_of(counters.max_deleted_id)});
   if (!last.is_zero() && stream == nullptr)
-    out.run(database, {"XADD", key, "MAXLEN", "0", text_of(last), "x", "y"});
+    place.run({"XADD", place.key, "MAXLEN", "0", text_of(last), "x", "y"});
   if (stream != nullptr && stream->last_id() < last)
-    out.run(database, {"XSETID", key, text_of(last)});
+    place.run({"XSETID", place.key, text_of(last)});
   if (inserts_before_end) forget_counts(place, added.begin()->first);
 }
 

@@ -234,8 +234,6 @@ Traces Traces::unpack(Unpacker& in) {
   return all;
 }
 
-// ---- Queries.
-
 Traces::Times Traces::find(const Progress& known, Slot slot, unsigned database, Bytes key,
                            Bytes cell) const {
   Times times;

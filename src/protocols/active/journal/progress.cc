@@ -13,8 +13,6 @@ Dot Dot::unpack(Unpacker& in) {
           .position = in.number(kDotNumberMax)};
 }
 
-// ---- Seen.
-
 bool Seen::has(const Seen& other) const {
   return other.floor_ <= floor_ &&
          std::ranges::all_of(other.dots_, [&](const Dot& dot) { return has(dot); });
@@ -69,8 +67,6 @@ Seen Seen::unpack(Unpacker& in) {
   for (std::size_t left = in.count(); left > 0; --left) seen.add(Dot::unpack(in));
   return seen;
 }
-
-// ---- Progress.
 
 Progress Progress::of(Slot first, Slot last) {
   Progress progress;

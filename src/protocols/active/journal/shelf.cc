@@ -4,14 +4,10 @@
 
 namespace banyan::active {
 
-namespace {
-
 constexpr std::size_t kVolumeBytesMin = 16 * 1024, kVolumeBytesMax = 8 * 1024 * 1024;
 constexpr std::size_t kHeapVolumesBytesMax = 32 * 1024 * 1024;
 
-std::size_t aligned(std::size_t size) { return (size + 7) / 8 * 8; }
-
-}  // namespace
+static std::size_t aligned(std::size_t size) { return (size + 7) / 8 * 8; }
 
 std::size_t& Shelf::bytes_of_kind(const Volume& volume) {
   return volume.pages == nullptr ? heap_bytes_ : volume.is_on_disk() ? disk_bytes_ : page_bytes_;
