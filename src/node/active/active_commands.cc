@@ -4,7 +4,7 @@
 #include "node/active/active_site.h"
 #include "node/clients/access.h"
 #include "node/families.h"
-#include "node/replication/await_copies.h"
+#include "node/log/await_copies.h"
 
 namespace banyan::node {
 

@@ -4,7 +4,7 @@
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
-#include "node/replication/await_copies.h"
+#include "node/log/await_copies.h"
 #include "node/replication/replication.h"
 #include "node/storage/persistence.h"
 
@@ -276,22 +276,6 @@ Result<> role(Call& call) {
   return {};
 }
 
-constexpr Bytes kNoLocalFile =
-    "WAITAOF cannot be used when numlocal is set but appendonly is disabled.";
-
-void write_copies(resp::ReplyWriter& reply, const log::Release& reached, bool on_disk) {
-  if (on_disk) {
-    reply.array(2);
-    reply.integer(reached.on_local_disk ? 1 : 0);
-  }
-  reply.integer(static_cast<std::int64_t>(reached.copies));
-}
-
-void answer_copies(const DeferredReply& client, const log::Release& reached, bool on_disk) {
-  answer(client,
-         [reached, on_disk](resp::ReplyWriter& reply) { write_copies(reply, reached, on_disk); });
-}
-
 Result<> wait_for_copies(Call& call, std::size_t copies_at, bool on_disk, bool local_disk) {
   Node& node = node_of(call);
   const auto copies = parse_int(call.arg(copies_at));
@@ -449,37 +433,6 @@ constexpr CommandSpec kTable[] = {
 static_assert(valid(kTable));
 
 }  // namespace
-
-void await_copies(Call& call, const DeferredReply& client, Acknowledgements& copies,
-                  const log::Need& need, const char* if_demoted) {
-  Node& node = node_of(call);
-  const bool on_disk = need.copies_on_disk;
-  // In a transaction, the command replies at once with the present number.
-  if (client.part != 0) {
-    node.env().main_loop().post(
-        [&copies, client, need, on_disk] { answer_copies(client, copies.reached(need), on_disk); });
-    return;
-  }
-  auto& session = static_cast<ClientSession&>(call.session);
-  session.unblock = [&node, &copies, &session, client, need, on_disk](Unblock how) {
-    const DeferredReply unblocked = take_over(client, session);
-    node.env().main_loop().post([&copies, unblocked, need, on_disk, how] {
-      (void)copies.cancel(unblocked.id);
-      if (how == Unblock::error)
-        return answer_error(unblocked, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
-      answer_copies(unblocked, copies.reached(need), on_disk);
-    });
-  };
-  node.env().main_loop().post([&copies, client, need, on_disk, if_demoted] {
-    copies.wait(need, client.id, [client, on_disk, if_demoted](const log::Release& release) {
-      if (release.why == log::Release::Why::local_disk_gone)
-        return answer_error(client, "ERR " + std::string(kNoLocalFile));
-      if (release.why != log::Release::Why::role_changed)
-        return answer_copies(client, release, on_disk);
-      answer_error(client, if_demoted, true);
-    });
-  });
-}
 
 Family replication_commands() { return kTable; }
 

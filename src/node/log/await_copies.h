@@ -8,8 +8,13 @@
 
 namespace banyan::node {
 
+inline constexpr Bytes kNoLocalFile =
+    "WAITAOF cannot be used when numlocal is set but appendonly is disabled.";
+
+void write_copies(resp::ReplyWriter& reply, const log::Release& reached, bool on_disk);
+
 // Replies to `client` when `need` is met, or its deadline has passed. `if_demoted` is the error
-// that it gets if this node becomes a replica first (replication_commands.cc).
+// that it gets if this node becomes a replica first.
 void await_copies(commands::Call& call, const DeferredReply& client, Acknowledgements& copies,
                   const log::Need& need, const char* if_demoted);
 
