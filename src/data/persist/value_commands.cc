@@ -161,15 +161,20 @@ void append_stream(std::string& out, Bytes key, const StreamValue& stream) {
     const StreamId last = stream.last_id().is_zero() ? StreamId{0, 1} : stream.last_id();
     append_command(out, {"XADD", key, "MAXLEN", "0", StreamIdText(last).text(), "x", "y"});
   }
+  const auto append_counters = [&] {
+    append_command(out, {"XSETID", key, StreamIdText(stream.last_id()).text(), "ENTRIESADDED",
+                         std::to_string(stream.entries_added()), "MAXDELETEDID",
+                         StreamIdText(stream.max_deleted_id()).text()});
+  };
+  // A group cannot have read more entries than the stream has ever had.
+  if (!stream.groups().empty() && stream.entries_added() > stream.size()) append_counters();
   for (const auto& [name, group] : stream.groups()) append_group(out, key, name, group);
   append_producers(out, key, stream);
   // XSETID cannot reset the highest deleted ID, which XDEL sets only if it finds the entry.
   if (!deleted.empty() && stream.max_deleted_id().is_zero())
     append_command(out, {"XTRIM", key, "MAXLEN", std::to_string(stream.size())});
   for (const StreamId id : deleted) append_command(out, {"XDEL", key, StreamIdText(id).text()});
-  append_command(out, {"XSETID", key, StreamIdText(stream.last_id()).text(), "ENTRIESADDED",
-                       std::to_string(stream.entries_added()), "MAXDELETEDID",
-                       StreamIdText(stream.max_deleted_id()).text()});
+  append_counters();
 }
 
 }  // namespace

@@ -426,7 +426,7 @@ bool ActiveSite::maintain() {
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) ||
-        site.restore_early(data().peers().stable(), horizon_->certain(), data()) ||
+        site.parked().restore_early(data().peers().stable(), horizon_->certain(), data()) ||
         data().peers().trim(limit, data());
     if (!context_->is_trimming) site.write_floor(data().peers().confirmed(), data());
   });

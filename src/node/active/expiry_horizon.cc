@@ -27,10 +27,10 @@ void ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
   active::Protocols protocols;
   protocol_ = active::kNewestProtocol;
   for (const SitePeer& peer : peers) {
-    if (peer.addresses().empty() || site.given_up().contains(peer.name())) continue;
-    const auto known = site.protocols().find(peer.name());
-    const unsigned version =
-        peer.protocol() != 0 || known == site.protocols().end() ? peer.protocol() : known->second;
+    if (site.given_up().contains(peer.name())) continue;
+    unsigned version = peer.addresses().empty() ? context_.protocols[peer.name()] : peer.protocol();
+    if (version == 0 && site.protocols().contains(peer.name()))
+      version = site.protocols().at(peer.name());
     if (version != 0) protocols[peer.name()] = version;
     protocol_ = std::min(protocol_, version);
   }
@@ -52,6 +52,7 @@ void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
     const std::int64_t lag_ms = peer.lag_ms();
     const UnixMs its = std::min(peer.clock(), now - lag_ms);
     certain_ = std::min(certain_, its);
+    context_.data.site().parked().passed[peer.name()] = its;
     if (!is_away(peer, lag_ms) || !may_go_ahead) of_deletions_ = std::min(of_deletions_, its);
   }
   if (of_deletions_ > certain_) deleted_until_ = std::min(of_deletions_, now);
@@ -70,9 +71,9 @@ void ExpiryHorizon::apply() {
   if (protocol_ < active::kProtocolOfLocalExpiries) return;
   log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(),
                         absence = absence_](const commands::Context& of, unsigned database,
-                                            Bytes key) {
+                                            Bytes key, bool is_field) {
     if (&of != main) return active::Expiry::parking;
-    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key);
+    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key, is_field);
   };
 }
 

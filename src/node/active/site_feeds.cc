@@ -137,6 +137,8 @@ bool SiteFeeds::send(Feed& feed) {
       is_complete && std::exchange(feed.sent_clock, context_.clock) != context_.clock;
   out.add(has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite());
   out.add(feed.has_namesake && now - feed.namesake_at <= kOverlapMax);
+  if (feed.protocol >= active::kProtocolOfLocalExpiries)
+    out.add(has_ticked ? context_.data.site().protocols() : active::Protocols());
   // The move of a home is sent after all earlier writes, so the new home knows the locks that the
   // old one has granted.
   if (is_complete) (feed.sent_moves = moves).pack(out);

@@ -232,6 +232,9 @@ bool SiteLink::take_some(active::Block& out) {
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
   const active::BySite clocks = active::unpack_map(in, active::Progress::unpack);
   has_namesake_ = in.number(1) != 0;
+  if (protocol_ >= active::kProtocolOfLocalExpiries)
+    for (const auto& [name, version] : active::unpack_protocols(in))
+      if (std::ranges::count(context_.names, name) > 0) context_.protocols[name] = version;
   const active::HomeMoves moves = active::HomeMoves::unpack(in);
   if (!in.is_at_end()) KeyUses::take(context_, in.text());
   if (!in.is_good()) return false;

@@ -173,7 +173,7 @@ TEST(Expiry, a_replayed_removal_spares_what_its_author_had_not_seen) {
 // Site a never learns of the expiry.
 TEST(Expiry, a_renewal_counts_although_its_site_is_lost) {
   constexpr ExpiryStory kRestored[] = {
-      {"SET k 5", "a INCR k; PEXPIRE k 900 | c INCRBY k 10 | +200 | b!", "16"},
+      {"SET k 5", "a INCR k; PEXPIRE k 900 | b INCRBY k 10 | +200 | b!", "16"},
       {"HSET k f 3 g 2", "a HDEL k g; PERSIST k | +200 | b!", "f=3"},
       {"RPUSH k x y z", "a LPOP k; LSET k 0 w; PEXPIRE k 900 | +200 | b! | c!", "w z"},
       {"XADD k 1-1 f x; XGROUP CREATE k g 0", "a PEXPIRE k 900 | +200 | b!", "1-1=x g@0-0"},

@@ -210,7 +210,7 @@ void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
   const bool is_final = deadline < horizon.final_before;
   const Expiry kind = is_in_write || !horizon.choose ? Expiry::shared
                       : is_final ? Expiry::final
-                                 : horizon.choose(context, database, entry.key());
+                                 : horizon.choose(context, database, entry.key(), field || is_emptied);
   if (kind == Expiry::parking) has_parked = true;
   if (kind != Expiry::shared || (!is_final && !is_emptied))
     return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});

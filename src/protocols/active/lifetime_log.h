@@ -21,7 +21,7 @@ class LifetimeLog {
     UnixMs final_before = 0;     // data with an earlier deadline cannot be renewed any more
     bool may_lack_keys = false;  // this site may have deleted data that another one has renewed
     // See choose_expiry(). It is empty unless all sites know local expiries.
-    std::function<Expiry(const commands::Context&, unsigned database, Bytes key)> choose{};
+    std::function<Expiry(const commands::Context&, unsigned database, Bytes key, bool is_field)> choose{};
   };
   Horizon horizon;
   mutable std::atomic<bool> has_parked = false;  // the journal may hold parked data

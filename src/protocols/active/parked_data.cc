@@ -23,23 +23,17 @@ void add_outcome(Block& outcome, Block& out) {
 
 }  // namespace
 
-// What a client of this site has written must end in all sites, which may have merged it with data
-// that live longer. If another site has begun the key without the absent ones, it sees to that.
+// Data that the absent sites never had need not be kept. The site that has begun them ends them for
+// all, because others may have merged them with data that live longer.
 Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key) {
-  Journal::Ref ref = journal.last_of(database, key);
-  for (int left = 8; left > 0 && ref != 0 && journal.is_kept(ref); --left) {
+                     Bytes key, bool is_field) {
+  Journal::Ref ref = absence.sites.empty() ? 0 : journal.last_of(database, key);
+  for (int left = is_field ? 8 : 1024; left > 0 && journal.is_kept(ref); --left) {
     const Section section = journal.at(journal.number_of(ref));
+    if (section.time <= absence.since || std::ranges::count(absence.sites, section.site) > 0) break;
     Writes writes = journal.writes_from(std::exchange(ref, journal.before(ref)), database);
-    const Write& write = *writes.next();
-    const std::size_t word = write.keys().first;
-    if (word == 0 || write.words[word] != key) continue;
-    const Edit edit = read_edit(write, word);
-    if (section.site == site && edit.is_by_client()) return Expiry::shared;
-    if (!edit.begins_key) continue;
-    const bool is_unshared = !absence.sites.empty() && section.time > absence.since &&
-                             std::ranges::count(absence.sites, section.site) == 0;
-    return is_unshared ? Expiry::final : Expiry::parking;
+    if (std::ranges::any_of(edits_of(*writes.next(), key), &Edit::begins_key))
+      return section.site == site ? Expiry::shared : Expiry::final;
   }
   return Expiry::parking;
 }
@@ -50,6 +44,8 @@ bool ParkedData::is_indexed() { return journal_.index(journal_.end(), kBytesAtOn
 bool ParkedData::restore_for(const Section& section, Block& out) {
   if (journal_.parkings().empty()) return true;
   if (!is_indexed()) return false;
+  const auto known = passed.find(section.site);
+  const UnixMs from = known != passed.end() ? known->second : 0;
   Block outcome(out.data());
   Writes writes(section);
   while (const Write* const write = writes.next()) {
@@ -58,7 +54,7 @@ bool ParkedData::restore_for(const Section& section, Block& out) {
       if (const Bytes key = write->words[i];
           journal_.last_parking(write->database, key) != 0 &&
           (journal_.last_of(write->database, key) != 0 || !read_edit(*write, i).removes_key()))
-        restore({write->database, std::string(key)}, outcome);
+        restore({write->database, std::string(key)}, outcome, UINT64_MAX, from);
   }
   return add_outcome(outcome, out), true;
 }
@@ -91,7 +87,7 @@ void ParkedData::restore_apart(const KeyName& name, Data& data) {
 }
 
 // The expiries are read from the last one back, each after the writes that follow it.
-void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end) {
+void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, UnixMs from) {
   const auto& [database, key] = name;
   const Journal::Ref last = journal_.last_parking(database, key);
   const auto known = read_until_.find(name);
@@ -105,6 +101,7 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end) {
     const Write& parking = *parkings.next();
     if (!parking.is_parking() || parking.words[1] != key) continue;
     Lifetime parked{key};
+    if (ref == last && parking.words.size() > 2 && deadline_of(parking) < from) return;
     if (parking.words.size() > 2) parked.field = parking.words[2];
     has_fields = has_fields || parked.field;
     for (; later > ref && !is_removed; later = journal_.before(later)) {

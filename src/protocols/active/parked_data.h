@@ -21,7 +21,7 @@ struct Absence {
 // Returns how this site logs an expiry that no client has caused, and that is not final by its
 // deadline. Only the last few writes to the key that are in the index are searched.
 Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key);
+                     Bytes key, bool is_field);
 
 class ParkedData {
  public:
@@ -35,8 +35,12 @@ class ParkedData {
   bool restore_early(const Progress& stable, UnixMs final_before, Data& data);
   void restore_apart(const KeyName& name, Data& data);  // in a transaction of its own
   // For use within a merge, of which the write at `end` is the next.
-  void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX);
+  void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX, UnixMs from = 0);
   void after_trim();
+
+  // For each other site, the time before which it cannot renew anything. Its writes leave fields
+  // with earlier deadlines parked, or a busy hash would be restored again and again.
+  std::map<std::string, UnixMs, std::less<>> passed;
 
  private:
   bool is_indexed();

@@ -115,10 +115,7 @@ class Site {
   // Raises the floor if that allows the site to forget a writer. `kept` is what all sites keep,
   // including those that were forgotten.
   void write_floor(const Progress& kept, Data& data) const;
-  // Call this before a trim (ParkedData::restore_early()). Returns true if there is more to do.
-  bool restore_early(const Progress& stable, UnixMs final_before, Data& data) {
-    return merge_.parked().restore_early(stable, final_before, data);
-  }
+  ParkedData& parked() { return merge_.parked(); }
   // Returns true if some repairs are left.
   bool write_repairs(Data& data, std::size_t bytes);
 

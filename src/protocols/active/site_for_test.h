@@ -33,9 +33,9 @@ class TestSite final : public Data {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
-    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key) {
+    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key, bool is_field) {
       (void)site_->index_some(SIZE_MAX);
-      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key);
+      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key, is_field);
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {
@@ -121,7 +121,7 @@ class TestSite final : public Data {
   }
   void maintain(std::size_t journal_bytes = SIZE_MAX) {
     while (site_->write_repairs(*this, SIZE_MAX) ||
-           site_->restore_early(peers_->stable(), std::ranges::min(certain_), *this) ||
+           site_->parked().restore_early(peers_->stable(), std::ranges::min(certain_), *this) ||
            peers_->trim({journal_bytes}, *this)) {
     }
     site_->write_floor(peers_->confirmed(), *this);
@@ -245,7 +245,7 @@ class TestSite final : public Data {
     for (const Section& section : sections())
       if (!section.is_in(other.site().has()))
         certain = std::min(certain, static_cast<UnixMs>(section.time / kTimePerMs));
-    certain_[other.number_] = certain;
+    site_->parked().passed[other.site().name()] = certain_[other.number_] = certain;
     rules_.lifetimes().horizon.final_before = std::ranges::min(certain_);
     heard_at_ = site_->time_at(now());
   }

@@ -54,6 +54,10 @@ bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
 }
 
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now) {
+  // If both sides have begun the key, and ours has ended, their lifetime must not save our data.
+  if (has_begun_anew(key) && (!key.exists || has_passed(key.deadline, now)))
+    for (auto step = key.ours.end(); step != key.ours.begin() && !edit_of(step[-1]).removes_key();)
+      if (edit_of(*--step).begins_key) step = key.ours.erase(step, key.ours.end());
   if (entry == nullptr || entry->is_expired(now) ||
       (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) ||
       std::ranges::any_of(key.theirs, is_deletion))
