@@ -270,7 +270,7 @@ void ActiveSite::forget_slots(const active::Slots& slots) {
   if (known.empty()) return;
   node_.main_worker().alone([&] {
     data().read();
-    active::Site::write_forget(known, data());
+    active::write_forget(known, data());
   });
 }
 

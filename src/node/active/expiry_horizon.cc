@@ -66,14 +66,18 @@ void ExpiryHorizon::apply() {
   active::LifetimeLog& log = data.rules().lifetimes();
   const bool may_return = !site.given_up().empty() && site.confirmed().has(site.rested());
   data.read();
-  log.has_parked = !site.journal().parkings().empty();
-  log.horizon = {.final_before = may_return ? 0 : certain_, .may_lack_keys = may_lack_keys()};
+  const auto parks = std::make_shared<std::atomic<bool>>(!site.journal().parkings().empty());
+  log.horizon = {may_return ? 0 : certain_, may_lack_keys(), [parks] { return parks->load(); }};
   if (protocol_ < active::kProtocolOfLocalExpiries) return;
-  log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(),
+  log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(), parks,
                         absence = absence_](const commands::Context& of, unsigned database,
                                             Bytes key, bool is_field) {
-    if (&of != main) return active::Expiry::parking;
-    return active::choose_expiry(data.site().journal(), data.site().name(), absence, database, key, is_field);
+    const active::Expiry kind = &of != main
+                                    ? active::Expiry::parking
+                                    : choose_expiry(data.site().journal(), data.site().name(),
+                                                    absence, database, key, is_field);
+    if (kind == active::Expiry::parking) *parks = true;
+    return kind;
   };
 }
 

@@ -43,7 +43,7 @@ class ExpiryHorizon {
   std::map<std::string, Heard> heard_;
   UnixMs certain_ = 0, of_deletions_ = 0;
   active::Absence absence_;
-  unsigned protocol_ = 0;  // the lowest version of all sites; 0 if one is unknown
+  unsigned protocol_ = 0;     // the lowest version of all sites; 0 if one is unknown
   UnixMs deleted_until_ = 1;  // an earlier primary may have deleted data, too
 };
 

@@ -24,10 +24,10 @@ SiteData::SiteData(Node& node)
   // This session expires nothing, because each expiry arrives as a separate write.
   session_.imports_slots = true;
   rules_.set_unlogged(session_);
+  // A write to a key whose home is another site is refused before the rules see it.
   rules_.is_at_home = [this](Bytes key) {
-    const config::ActiveSite& settings = node_.settings().replication.active;
-    const config::ActiveSite::Home* const home = home_of(settings, key);
-    return home != nullptr && home->site == settings.name;
+    return std::ranges::any_of(node_.settings().replication.active.homes,
+                               [&](const auto& home) { return glob_match(home.pattern, key); });
   };
   for (const auto& worker : node.workers()) worker->dispatcher().context().site = &rules_;
   node.log_history().set_observer(*this);
@@ -306,9 +306,7 @@ void SiteData::on_conflict(active::Conflict conflict) {
 }
 
 void SiteData::on_lock(Bytes key) {
-  for (const config::ActiveSite::Home& home : node_.settings().replication.active.homes)
-    if (glob_match(home.pattern, key)) return;
-  if (locks_.fetch_add(1, std::memory_order_relaxed) == 0)
+  if (!rules_.is_at_home(key) && locks_.fetch_add(1, std::memory_order_relaxed) == 0)
     node_.logger().warning(
         "A client has used SET NX with a lifetime on a key without a home. If the key is a lock, "
         "several sites can grant it at the same time. Use active-home to assign such keys to one "

@@ -1,13 +1,6 @@
-// The commands with which a site ends a lifetime or revives data. The rules and an example are in
-// docs/internals/protocols/active-sites.md.
+// The commands with which a site ends a lifetime or revives data. The terms and the rules are under
+// "Expiry" in docs/internals/protocols/active-sites.md.
 //
-// Vocabulary   An *expiry* is a deletion by the server, with a note in front of it. A *local* one
-//              frees memory in its own site and is not a write. It is *final* if no renewal can
-//              arrive any more, and otherwise it *parks* the value in the journal (parked_data.h).
-//              A *shared* expiry is merged like any removal, and only a site whose clients have
-//              written the key logs one. A site that holds the data with a renewal that the author
-//              had not seen (renewals.h) keeps them, and answers with a *revival*, which carries
-//              them to the sites that have dropped them.
 // Formats      The notes are of kinds that all versions count as parts of a write. Version 0.4.0
 //              takes each expiry for a shared one. The command of a revival only repeats the
 //              deadline, so replicas and loaders can run it.

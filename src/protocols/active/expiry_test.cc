@@ -220,7 +220,7 @@ TEST(Expiry, nothing_is_revived_beside_a_site_that_would_ignore_it) {
   TestSites sites(2);
   for (TestSite& site : sites) {
     site.site().may_revive = false;
-    site.lifetimes().horizon.choose = nullptr;
+    site.rules().lifetimes().horizon.choose = nullptr;
   }
   play(sites, "a SET k v PX 100 | b<a | a PEXPIRE k 900 | +200 | b!");
   ASSERT_TRUE(sites.settle() && sites.agree());
@@ -380,10 +380,11 @@ TEST(Expiry, sites_agree_whatever_expires_and_is_renewed) {
 }
 
 TEST(Expiry, a_key_that_is_always_renewed_ends_like_one_without_a_lifetime) {
-  constexpr std::pair<Bytes, Bytes> kKinds[] = {
-      {"HINCRBYFLOAT f #", ""}, {"INCRBY #", ""},        {"HINCRBY f #", ""},     {"HSET # v", "HDEL #"},
-      {"SADD #", "SREM #"},    {"ZINCRBY # m", ""},     {"ZADD 1 #", "ZREM #"},
-      {"RPUSH #", "LREM 1 #"}, {"LPUSH #", "LREM 1 #"}, {"XADD # f v", "XDEL #"}};
+  constexpr std::pair<Bytes, Bytes> kKinds[] = {{"HINCRBYFLOAT f #", ""}, {"INCRBY #", ""},
+                                                {"HINCRBY f #", ""},      {"HSET # v", "HDEL #"},
+                                                {"SADD #", "SREM #"},     {"ZINCRBY # m", ""},
+                                                {"ZADD 1 #", "ZREM #"},   {"RPUSH #", "LREM 1 #"},
+                                                {"LPUSH #", "LREM 1 #"},  {"XADD # f v", "XDEL #"}};
   for (const unsigned count : {2U, 3U, 4U}) {
     TestSites sites(count);
     for (const auto& kind : kKinds) {

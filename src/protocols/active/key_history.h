@@ -1,30 +1,9 @@
-// KeyHistory: the writes to one key that are not at rest, and the value that results from them. To
-// *show* a history is to apply that value to the keyspace. An *answer* is a write that this site
-// must make in response to a write of another site. A *void* write has no effect.
+// KeyHistory: the writes to one key that are not at rest, and the value that results from them. The
+// rules are under "Merging" and "Expiry" in docs/internals/protocols/active-sites.md.
 //
-// The rule     A write replaces, and a removal removes, only what its author had seen. Everything
-//              else survives. A cell therefore holds the latest put that no other write has
-//              removed, with all changes applied that no write has removed. The result does not
-//              depend on the order in which writes arrive, as long as each arrives after all that
-//              its author had seen.
-// Changes      They run in the order of their arrival. Where the order matters (APPEND, sums of
-//              reals), a site that has met concurrent changes writes a *repair*, which repeats the
-//              value that the site has. The latest repair wins, and the changes that it had not
-//              seen are applied to it. A repair is void if a put or a removal is concurrent with
-//              it, so it never brings back deleted data.
-// Types        An addition is void if an addition of a higher type is concurrent with it. Of
-//              concurrent whole values (RENAME, SORT STORE), the latest wins.
-// Deadlines    The deadline of a key or field merges as a separate cell, in which the longest
-//              lifetime wins. Data that survive a removal keep the deadline that the key had in the
-//              site where they were added. A deadline is void if the key or field was begun anew
-//              (expiry.h) after that time, by a site that had not seen it.
-// Beginnings   A write that begins a key or field removes what its author had seen of it, because
-//              local expiries (expiry.h) are not part of the history.
-// Revivals     A revival (expiry.h) gives each cell a value, as a repair does, and the changes that
-//              it had not seen are applied to it. It is void where a client's put or removal is
-//              concurrent with it. The concurrent removals of the servers affect neither it nor
-//              those changes. Of several revivals, the one counts whose site has held the data
-//              longest.
+// Vocabulary   To *show* a history is to apply that value to the keyspace. An *answer* is a write
+//              that this site must make in response to a write of another site. A *void* write has
+//              no effect.
 // Trimming     The journal may have lost writes that are concurrent with the first ones here. Only
 //              the keyspace therefore knows the type of the key, and a removal that the keyspace
 //              has already had may have left some data.

@@ -157,8 +157,9 @@ void KeyHistory::end_revivals(const Edit& removal, const Author& by, Findings& f
   if (removal.begins_key && is_revived_behind(by)) {
     const auto cell = cells_.find({});
     const bool is_string = type_ == Type::string && cell != cells_.end();
-    const Revived lost = is_string && !cell->second.revivals.empty() ? best_revival(cell->second)
-                                                                     : Revived{{type_site_, {}, {}}, {}};
+    const Revived lost = is_string && !cell->second.revivals.empty()
+                             ? best_revival(cell->second)
+                             : Revived{{type_site_, {}, {}}, {}};
     report_conflict(Conflict::Kind::value, {{}, lost.text}, lost.by.site, found);
   }
   const auto is_ended = [&](const Standing& each) {

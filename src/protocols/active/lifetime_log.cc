@@ -26,7 +26,8 @@ std::size_t find_word(const Call& call, Bytes word) {
 // Other sites may have deleted a hash without a living field, together with its deadline.
 void expire_if_all_fields_have(Call& call, const store::Key& key) {
   commands::Context& context = call.db.context();
-  if (context.keyspace.table(call.db.number(), key).field_expiries().soonest() >= call.now()) return;
+  if (context.keyspace.table(call.db.number(), key).field_expiries().soonest() >= call.now())
+    return;
   const store::Entry* const entry = call.db.peek(key);
   if (entry == nullptr || entry->type() != values::Type::hash) return;
   bool is_over = true;
@@ -60,9 +61,12 @@ bool ends_at_once(const Call& call) {
     return false;
   const std::size_t word = name.ends_with("getex") ? 3 : 2;
   const std::string unit = word == 3 && call.size() > 3 ? lower(call.arg(2)) : std::string(name);
-  const std::optional<std::int64_t> time = word < call.size() ? parse_int(call.arg(word)) : std::nullopt;
+  const std::optional<std::int64_t> time =
+      word < call.size() ? parse_int(call.arg(word)) : std::nullopt;
   if (!time || unit == "fields") return false;
-  return *time <= (!unit.ends_with("at") ? 0 : call.now() / (unit.contains("pex") || unit == "pxat" ? 1 : 1000));
+  return *time <= (!unit.ends_with("at")
+                       ? 0
+                       : call.now() / (unit.contains("pex") || unit == "pxat" ? 1 : 1000));
 }
 
 // Returns what the command deletes if it exists, or nothing if that depends on its value.
@@ -78,7 +82,8 @@ Command deletion_in(const Call& call) {
   if (!name.starts_with('h')) return {"DEL", call.arg(1)};
   Command words{"HDEL", call.arg(1)};
   const std::size_t count = find_word(call, "fields") + 1;
-  const auto fields = call.words.subspan(count + 1, static_cast<std::size_t>(*parse_int(call.arg(count))));
+  const auto fields =
+      call.words.subspan(count + 1, static_cast<std::size_t>(*parse_int(call.arg(count))));
   words.insert(words.end(), fields.begin(), fields.end());
   return words;
 }
@@ -121,21 +126,22 @@ void mark_beginning(Call& call, Beginning beginning) {
 LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
   const bool writes = has(spec.flags, commands::Flag::write);
   const bool sets = is_among(spec.name, " getset mset msetex msetnx psetex set setex setnx ");
-  return {.writes = writes,
-          .sets_string = sets,
-          .may_create = writes && !sets &&
-                        (has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove"),
-          .may_delete = is_among(
-              spec.name,
-              " del delex expire expireat getdel getex hdel hexpire hexpireat hgetdel hgetex hpexpire"
-              " hpexpireat json.del json.forget pexpire pexpireat srem unlink vrem xdel zrem ")};
+  return {
+      .writes = writes,
+      .sets_string = sets,
+      .may_create =
+          writes && !sets && (has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove"),
+      .may_delete = is_among(
+          spec.name,
+          " del delex expire expireat getdel getex hdel hexpire hexpireat hgetdel hgetex hpexpire"
+          " hpexpireat json.del json.forget pexpire pexpireat srem unlink vrem xdel zrem ")};
 }
 
 LifetimeLog::Scope::Scope(const LifetimeLog& log, Call& call, Traits traits)
     : log_(log),
       call_(call),
       may_delete_(traits.may_delete),
-      may_be_parked_(log.has_parked) {
+      may_be_parked_(log.horizon.has_parked()) {
   const Bytes name = call.spec.name;
   is_in_write = true;
   // Most commands that set a deadline leave expired data hidden.
@@ -206,16 +212,17 @@ void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
   const Lifetime lifetime{entry.key(), field};
   const bool is_emptied =
       entry.type() == values::Type::hash && values::HashView(entry.body()).size() == 0;
-  const UnixMs deadline = is_emptied ? context.now - 1 : lifetime.deadline_in(&entry).value_or(kNoExpiry);
+  const UnixMs deadline =
+      is_emptied ? context.now - 1 : lifetime.deadline_in(&entry).value_or(kNoExpiry);
   const bool is_final = deadline < horizon.final_before;
   const Expiry kind = is_in_write || !horizon.choose ? Expiry::shared
-                      : is_final ? Expiry::final
-                                 : horizon.choose(context, database, entry.key(), field || is_emptied);
-  if (kind == Expiry::parking) has_parked = true;
+                      : is_final
+                          ? Expiry::final
+                          : horizon.choose(context, database, entry.key(), field || is_emptied);
   if (kind != Expiry::shared || (!is_final && !is_emptied))
     return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});
   // The deletion of the empty hash would also remove the fields that are parked.
-  if (!is_emptied || !has_parked) return;
+  if (!is_emptied || !horizon.has_parked()) return;
   context.effects.before({"PING", note_text(Note::below, std::to_string(context.now))});
   context.effects.before({resp::by_server("DEL"), entry.key()});
 }

@@ -1,13 +1,11 @@
 // LifetimeLog: what a site logs where the lifetime of a key or field begins or ends (expiry.h).
 //
-// The rule     A write that creates a key or field is marked (lifetime_marks.h). What a client finds
-//              missing may only have expired here, and be alive in another site. A deletion is then
-//              logged even if it finds nothing, and any other write is preceded by a shared expiry,
-//              which that site can answer. An unconditional SET needs none.
+// The rule     A write that creates a key or field is marked (lifetime_marks.h). What a client
+//              finds missing may be alive in another site. A deletion is then logged even if it
+//              finds nothing, and any other write except a plain SET follows a shared expiry.
 // Threads      Any worker may run commands. To change `horizon`, it must be alone on the node.
 #pragma once
 
-#include <atomic>
 #include <functional>
 
 #include "commands/call.h"
@@ -20,11 +18,12 @@ class LifetimeLog {
   struct Horizon {
     UnixMs final_before = 0;     // data with an earlier deadline cannot be renewed any more
     bool may_lack_keys = false;  // this site may have deleted data that another one has renewed
+    std::function<bool()> has_parked = [] { return false; };  // the journal may hold parked data
     // See choose_expiry(). It is empty unless all sites know local expiries.
-    std::function<Expiry(const commands::Context&, unsigned database, Bytes key, bool is_field)> choose{};
+    std::function<Expiry(const commands::Context&, unsigned database, Bytes key, bool is_field)>
+        choose{};
   };
   Horizon horizon;
-  mutable std::atomic<bool> has_parked = false;  // the journal may hold parked data
 
   struct Traits {
     bool writes = false, sets_string = false, may_create = false, may_delete = false;

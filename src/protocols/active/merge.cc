@@ -262,7 +262,8 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
     histories_.take(name, {need.from, need.before, need.list, nullptr}, write, edit, by, found);
     return histories_.release(name);
   }
-  std::string answer = run.out != nullptr ? history.answer_to_removal(edit, by, run.out->data()) : "";
+  std::string answer =
+      run.out != nullptr ? history.answer_to_removal(edit, by, run.out->data()) : "";
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);

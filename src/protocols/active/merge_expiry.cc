@@ -39,8 +39,8 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
     const store::Entry* const entry = out.data().find(write.database, ended.key);
     if (!ended.deadline_in(entry)) continue;
     const UnixMs deadline = ended.field ? entry->expiry() : kNoExpiry;
-    out.run(write.database, ended.field ? Command{"hDEL", ended.key, *ended.field}
-                                        : Command{"dEL", ended.key});
+    out.run(write.database,
+            ended.field ? Command{"hDEL", ended.key, *ended.field} : Command{"dEL", ended.key});
     if (ended.field) {
       out.run_all(write.database, write.raw);
       return out.set_deadline(write.database, ended.key, deadline), Handling::done;
@@ -50,8 +50,8 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
   return has_removed ? (out.run_all(write.database, write.raw), Handling::done) : otherwise;
 }
 
-// A write that ends or begins a key or field leaves what its author had not seen. If those data have
-// expired here, they must not get a new lifetime. Returns the expiries that remove them first.
+// A write that ends or begins a key or field leaves what its author had not seen. If those data
+// have expired here, they must not get a new lifetime. Returns the expiries that remove them first.
 std::string Merge::expiries_before(const Write& write, const Run& run) const {
   const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
   if (!run.may_answer || !run.lacks || word == 0) return "";

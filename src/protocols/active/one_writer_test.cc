@@ -19,7 +19,7 @@ class OneWriter {
       : sites_(sites), plain_(plain), rng_(seed), overflows_(overflows) {
     for (TestSite& site : sites) site.start();
     plain.start();
-    plain.lifetimes().horizon.choose = nullptr;
+    plain.rules().lifetimes().horizon.choose = nullptr;
   }
 
   // Returns what has happened if a site differs in the end.
@@ -57,7 +57,8 @@ class OneWriter {
     std::string text;
     for (const auto& [key, value] : site.content()) {
       const store::Entry* const entry = site.find(0, key);
-      text += fmt::format("{}: {}; ", key, type_of(*entry) == Type::stream ? whole_commands(key, entry) : value);
+      text += fmt::format("{}: {}; ", key,
+                          type_of(*entry) == Type::stream ? whole_commands(key, entry) : value);
     }
     std::erase(text, '\r');
     std::ranges::replace(text, '\n', ' ');
@@ -89,8 +90,13 @@ class OneWriter {
     if (what < 8)
       return link(site, sites_[rng_.below(sites_.size())], rng_.chance(0.6) ? SIZE_MAX : 2);
     const bool overflows = overflows_ && what == 18;
-    what < 15 ? site.expire() : what < 19 ? site.maintain(overflows ? 0 : SIZE_MAX) : site.fail_over();
-    tell(site, what < 15 ? "expires" : overflows ? "overflows" : what < 19 ? "trims" : "fails over");
+    what < 15   ? site.expire()
+    : what < 19 ? site.maintain(overflows ? 0 : SIZE_MAX)
+                : site.fail_over();
+    tell(site, what < 15   ? "expires"
+               : overflows ? "overflows"
+               : what < 19 ? "trims"
+                           : "fails over");
   }
 
   void tell(TestSite& site, Bytes what) {
@@ -115,7 +121,8 @@ void compare(bool overflows, std::uint64_t seeds) {
            seeds_for_test(seeds * (std::getenv("BANYAN_SOAK") != nullptr ? 50 : 1))) {
         const std::string story = OneWriter(sites, plain[0], seed, overflows)
                                       .difference(family, static_cast<int>(10 + seed % 12 * 6));
-        if (!story.empty() && (shortest.empty() || story.size() < shortest.size())) shortest = story;
+        if (!story.empty() && (shortest.empty() || story.size() < shortest.size()))
+          shortest = story;
       }
       EXPECT_TRUE(shortest.empty()) << count << " sites:\n" << shortest;
     }

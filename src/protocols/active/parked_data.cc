@@ -49,10 +49,11 @@ bool ParkedData::restore_for(const Section& section, Block& out) {
   Block outcome(out.data());
   Writes writes(section);
   while (const Write* const write = writes.next()) {
-    const Write::Keys keys = write->is_message() || write->is_local() ? Write::Keys() : write->keys();
+    const Write::Keys keys =
+        write->is_message() || write->is_local() ? Write::Keys() : write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
       if (const Bytes key = write->words[i];
-          journal_.last_parking(write->database, key) != 0 &&
+          journal_.last_of(write->database + Journal::kParked, key) != 0 &&
           (journal_.last_of(write->database, key) != 0 || !read_edit(*write, i).removes_key()))
         restore({write->database, std::string(key)}, outcome, UINT64_MAX, from);
   }
@@ -89,7 +90,7 @@ void ParkedData::restore_apart(const KeyName& name, Data& data) {
 // The expiries are read from the last one back, each after the writes that follow it.
 void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, UnixMs from) {
   const auto& [database, key] = name;
-  const Journal::Ref last = journal_.last_parking(database, key);
+  const Journal::Ref last = journal_.last_of(database + Journal::kParked, key);
   const auto known = read_until_.find(name);
   const Journal::Ref until = known != read_until_.end() ? known->second : 0;
   Journal::Ref later = journal_.last_of(database, key);
@@ -112,7 +113,10 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Unix
         for (const Edit::Cell& cell : edit.cells) written.insert(cell.name);
       }
     }
-    if (is_removed || journal_.has_flush(database, ref, end)) break;
+    Journal::Chain without_writes{0, ref, end, journal_.first(), database};
+    std::vector<Journal::Ref> flushes;
+    (void)journal_.follow(without_writes, 0, flushes);
+    if (is_removed || !flushes.empty()) break;
     const Author by = author_of(journal_.at(journal_.number_of(ref)), parking, key);
     if (by.had == nullptr || parked.deadline_in(out.data().find(database, key)) ||
         (parked.field ? written.contains(*parked.field) : is_written) ||

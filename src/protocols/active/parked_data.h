@@ -31,7 +31,8 @@ class ParkedData {
   // has only built a part of the index.
   bool restore_for(const Section& section, Block& out);
   // A site whose clock is ahead parks data that the others can still renew after they have seen the
-  // expiry. This restores some of them before they are trimmed, and returns true if more may be left.
+  // expiry. This restores some of them before they are trimmed, and returns true if more may be
+  // left.
   bool restore_early(const Progress& stable, UnixMs final_before, Data& data);
   void restore_apart(const KeyName& name, Data& data);  // in a transaction of its own
   // For use within a merge, of which the write at `end` is the next.

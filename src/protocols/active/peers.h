@@ -1,11 +1,9 @@
 // Peers: what a primary knows about the other sites. From that it decides which sections can leave
 // the journal, and whether another site can follow this one or must copy it.
 //
-// Vocabulary   A site *keeps* the writes that a failover in that site would not lose. A write is
-//              *stable* when all sites keep it, and this site has everything that they had at that
-//              point. No write that is concurrent with a stable one can still arrive. The
-//              *clock* of a site is a time on its wall clock before which this site has all of its
-//              writes. It is stored as the floor of a Progress, in milliseconds.
+// Vocabulary   See docs/internals/protocols/active-sites.md. The *clock* of a site is a time on its
+//              wall clock before which this site has all of its writes. It is stored as the floor
+//              of a Progress, in milliseconds.
 // Invariants   A stable section stays in the journal until all sections that are concurrent with it
 //              are stable too, because it may make their writes void (key_history.h).
 // Threads      None.

@@ -1,15 +1,10 @@
 // Site: what a node of an active site knows about the writes of all sites. This state is derived
 // from a snapshot and the replication log after it, so it is the same for a primary, its replicas
-// and its append-only file.
+// and its append-only file. docs/internals/protocols/active-sites.md has the terms and invariants.
 //
-// Vocabulary   The site *has* writes (progress.h). Those that have left the journal are *trimmed*.
-//              A trimmed write is *at rest* if all sites have it, and has left a trace otherwise.
-//              This site's writes belong to its *own slots*. In a cluster, a node may also have
+// Vocabulary   This site's writes belong to its *own slots*. In a cluster, a node may also have
 //              state for other slots. A write at rest is *confirmed* if there are other sites, and
 //              even the forgotten ones have had it. A site that lacks it is new or has lost data.
-// Invariants   rested <= trimmed <= has. Each section of the journal comes after everything that
-//              its writer had seen. A section is merged only if its writer had seen all trimmed
-//              writes. A write is applied either itself or through one section that covers it.
 // Threads      None.
 // Failure      Notes that cannot be read are ignored.
 #pragma once
@@ -103,7 +98,6 @@ class Site {
   // `has_keys` means that the new slots contain keys. If the site has no state for those slots, the
   // keys count as a history that no other site has.
   static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
-  static void write_forget(const Slots& slots, Data& data);
   // Records that this site lacks some of these writes, unless it knows of a loss in those slots. An
   // empty argument ends that knowledge.
   void write_lost(const Progress& lost, Data& data) const;
@@ -190,6 +184,7 @@ class Site {
   resp::RequestParser parser_;
 };
 
+void write_forget(const Slots& slots, Data& data);  // discards the state of these slots
 // What a primary logs about the other sites. Site::given_up() and Site::protocols() then return it.
 void write_given_up(const std::set<std::string>& sites, Data& data);
 void write_protocols(const Protocols& protocols, Data& data);

@@ -33,9 +33,12 @@ class TestSite final : public Data {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
-    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database, Bytes key, bool is_field) {
+    rules_.lifetimes().horizon.has_parked = [this] { return !site_->journal().parkings().empty(); };
+    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database,
+                                               Bytes key, bool is_field) {
       (void)site_->index_some(SIZE_MAX);
-      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_}, database, key, is_field);
+      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_},
+                           database, key, is_field);
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {
@@ -61,7 +64,6 @@ class TestSite final : public Data {
   void fail_over() { load(replica_->save()); }
 
   Site& site() { return *site_; }
-  LifetimeLog& lifetimes() { return rules_.lifetimes(); }
   Rules& rules() { return rules_; }
   Peers& peers() { return *peers_; }
   std::vector<Section> sections() const {
@@ -75,7 +77,6 @@ class TestSite final : public Data {
   // As a client. The reply as RESP.
   std::string call(const std::vector<std::string>& given) {
     const Command words(given.begin(), given.end());
-    rules_.lifetimes().has_parked = !site_->journal().parkings().empty();
     std::string reply = invoke(client_, words).second;
     const commands::Effects& effects = context_.effects;
     std::string logged(effects.encoded());

@@ -29,51 +29,35 @@ std::string Site::stamp_text(Writer writer) {
 }
 
 void Site::write_own_slots(const Slots& slots, bool has_keys, Data& data) {
-  Packer out;
-  slots.pack(out);
-  out.number(has_keys ? 1 : 0);
-  write_note(Note::slots, out.bytes, data);
+  write_note(Note::slots, pack_all(slots, has_keys), data);
 }
 
-void Site::write_forget(const Slots& slots, Data& data) {
+void write_forget(const Slots& slots, Data& data) {
   write_note(Note::replaced, Site("", {}).pack(slots), data);
 }
 
 void write_given_up(const std::set<std::string>& sites, Data& data) {
-  Packer out;
-  out.add(sites);
-  write_note(Note::given_up, out.bytes, data);
+  write_note(Note::given_up, pack_all(sites), data);
 }
 
 void write_protocols(const Protocols& protocols, Data& data) {
-  Packer out;
-  out.add(protocols);
-  write_note(Note::protocols, out.bytes, data);
+  write_note(Note::protocols, pack_all(protocols), data);
 }
 
 void Site::write_lost(const Progress& lost, Data& data) const {
   Progress all = lost.only(has_.lacking(lost));
   if (!lost.empty() && all.without(has_.lacking(lost_)).empty()) return;
   if (!lost.empty()) all.add(lost_);
-  Packer out;
-  all.pack(out);
-  write_note(Note::lost, out.bytes, data);
+  write_note(Note::lost, pack_all(all), data);
 }
 
 void Site::write_home_moves(const HomeMoves& moves, Data& data) const {
-  if (!HomeMoves(home_moves_).add(moves)) return;
-  Packer out;
-  moves.pack(out);
-  write_note(Note::homes, out.bytes, data);
+  if (HomeMoves(home_moves_).add(moves)) write_note(Note::homes, pack_all(moves), data);
 }
 
 void Site::write_trim(const Progress& to, const Progress& stable, Data& data,
                       const Progress& confirmed) {
-  Packer out;
-  to.pack(out);
-  stable.pack(out);
-  confirmed.pack(out);
-  write_note(Note::trimmed, out.bytes, data);
+  write_note(Note::trimmed, pack_all(to, stable, confirmed), data);
 }
 
 // All sites have seen the writes that are at rest, so all their future writes will have later

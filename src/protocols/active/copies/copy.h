@@ -1,14 +1,10 @@
-// Full copies: how a site gets whole slots if it is new, or lacks writes that the others have
-// trimmed.
+// How a site gets whole slots if it is new, or lacks writes that the others have trimmed ("Full
+// copies" in docs/internals/protocols/active-sites.md). Large slots are streamed (streamed_copy.h).
 //
-// How it works The site replaces its keys and its state of the slots by those of the other site. If
-//              it has writes that the other site lacks, it takes them from its former journal: it
-//              merges those that can be merged, and replays the others (replay.h). Slots that are
-//              too large to be sent in one step are streamed (streamed_copy.h).
 // Cost         The journal is read beforehand, in short steps that change nothing. Taking the copy
 //              then costs time for the keys and cells of its slots, and not for each write.
 // Invariants   Taking a copy is one transaction of the log, and afterwards the site has all writes
-//              that either site had.
+//              that either site had. It merges its own where it can, and replays the others.
 // Threads      The caller is alone on the node.
 #pragma once
 

@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "base/number.h"
-#include "base/size.h"
 #include "resp/expiry_note.h"
 #include "resp/request_writer.h"
 
@@ -49,50 +48,22 @@ bool ends_key(const ReplayedKey::Step& step, Bytes command) {
   return edit.removes_key() && edit.expired_at;
 }
 
-// What a write has removed from a list, according to its Note::list.
-struct Popped {
-  std::size_t length = 0;  // before the write
-  std::vector<Range> ranges{};
-  std::vector<std::uint64_t> hashes{};  // of the elements in the ranges
-};
+}  // namespace
 
-std::optional<Popped> read_popped(const Write& write) {
-  if (!write.note || write.note->kind != Note::list) return std::nullopt;
-  Bytes rest = write.note->content;
-  const auto next_number = [&] {
-    const Bytes text = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(text.size() + 1, rest.size()));
-    return parse_unsigned(text).value_or(0);
-  };
-  Popped popped{.length = next_number()};
-  if (write.name == short_name("lrem")) {
-    for (std::size_t end = 0; !rest.empty();) {
-      const std::size_t index = next_number();
-      if (index < end || index >= popped.length) return std::nullopt;
-      end = index + 1;
-      popped.ranges.push_back({index, 1});
-      popped.hashes.push_back(name_hash(write.words[3]));
-    }
-    return popped;
-  }
-  if (!rest.starts_with('#')) return std::nullopt;
-  for (Unpacker in(rest.substr(1)); !in.is_at_end();) popped.hashes.push_back(in.hash());
-  const std::size_t count = popped.hashes.size();
-  if (count > popped.length) return std::nullopt;
-  std::size_t at_head = write.name == short_name("lpop") ? count : 0;
-  if (write.name == short_name("ltrim")) {
-    const Range kept = clamp_range(parse_int(write.words[2]).value_or(0),
-                                   parse_int(write.words[3]).value_or(0), popped.length);
-    if (kept.count != popped.length - count || kept.first > count) return std::nullopt;
-    at_head = kept.first;
-  } else if (write.name != short_name("lpop") && write.name != short_name("rpop")) {
-    return std::nullopt;
-  }
-  popped.ranges = {{0, at_head}, {popped.length - (count - at_head), count - at_head}};
+Popped popped_by(const Write& write) {
+  const Bytes note = write.note ? write.note->content : "";
+  Popped popped{.is_at_tail =
+                    write.name == short_name("rpop") ||
+                    (write.name == short_name("ltrim") && write.words[2] == "0") ||
+                    (write.name == short_name("lrem") && write.words[2].starts_with('-'))};
+  if (write.name == short_name("lrem"))
+    popped.hashes.assign(static_cast<std::size_t>(std::ranges::count(note, ',')),
+                         name_hash(write.words[3]));
+  else if (note.contains('#'))
+    for (Unpacker in(note.substr(note.find('#') + 1)); !in.is_at_end();)
+      popped.hashes.push_back(in.hash());
   return popped;
 }
-
-}  // namespace
 
 bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, bool may_fold) {
   if (step.dot < removed_) return true;
@@ -137,7 +108,7 @@ void FoldedWrites::add(const Fold& fold) {
 
 void FoldedWrites::on_emptied(const Dot& dot) {
   emptied_ = std::max(emptied_, dot);
-  if (open_ != nullptr && open_->list == std::nullopt) open_->joined.reset();
+  if (open_ != nullptr && open_->pushes == 0) open_->joined.reset();
 }
 
 void FoldedWrites::pass_to(Bytes name, ReplayedKey& key) {
@@ -362,67 +333,39 @@ FoldedWrites::Place FoldedWrites::join(const Step& step, const Write& write, std
 }
 
 void FoldedWrites::change_list(const Step& step, const Write& write) {
-  // The indexes of one writer say nothing about the elements of another.
+  // A fold names one writer.
   if (open().pusher != step.origin.writer) open_.reset();
   open().pusher = step.origin.writer;
-  std::optional<List>& list = open_->list;
-  if (!list) list = List();
   const bool is_at_head = write.name == short_name("lpush");
-  if (!is_at_head && write.name != short_name("rpush")) {
-    if (!pop(step, write)) keep_closed(step);
-    return;
-  }
+  if (!is_at_head && write.name != short_name("rpush")) return pop(step, write);
   const Place push = join(step, write, write.words.size() - 2);
   const std::size_t end = push->arguments.size();
   for (std::size_t argument = end - (write.words.size() - 2); argument < end; ++argument) {
-    is_at_head ? list->elements.push_front({push, argument})
-               : list->elements.push_back({push, argument});
-    list->in_front += is_at_head ? 1 : 0;
+    const std::int64_t place = ++open_->pushes * (is_at_head ? -1 : 1);
+    open_->elements[{name_hash(*push->arguments[argument]), place}] = {push, argument};
   }
 }
 
-// A write that removes only elements of the kept pushes is dropped together with them. Returns
-// false, without a change, if it is not known which elements the write removes.
-bool FoldedWrites::pop(const Step& step, const Write& write) {
-  List& list = *open_->list;
-  const std::optional<Popped> popped = read_popped(write);
-  if (!popped || popped->length < list.elements.size()) return false;
-  const std::size_t others = popped->length - list.elements.size();
-  // Returns how many of the pushed elements lie before an index of the list.
-  const auto pushed_before = [&](std::size_t index) {
-    return index - std::min(index - std::min(index, list.in_front), others);
-  };
-  std::vector<Range> ranges;
+// A write that removes only elements of the kept pushes is dropped together with them. It finds
+// them by their hashes, as it would in the replay.
+void FoldedWrites::pop(const Step& step, const Write& write) {
+  const Popped popped = popped_by(write);
+  if (popped.hashes.empty() || write.name == short_name("lset")) return keep_closed(step);
+  auto& elements = open_->elements;
   std::vector<Element> found;
-  for (const Range& range : popped->ranges) {
-    const std::size_t first = pushed_before(range.first);
-    ranges.push_back({first, pushed_before(range.first + range.count) - first});
-    for (std::size_t at = first; at < first + ranges.back().count; ++at)
-      found.push_back(list.elements[at]);
+  for (const std::uint64_t hash : popped.hashes) {
+    const auto first = elements.lower_bound({hash, INT64_MIN});
+    const auto end = elements.upper_bound({hash, INT64_MAX});
+    if (first != end)
+      found.push_back(elements.extract(popped.is_at_tail ? std::prev(end) : first).mapped());
   }
-  const auto text_of = [](const Element& each) -> std::optional<std::string>& {
-    return each.push->arguments[each.argument];
-  };
-  const bool cancels = found.size() == popped->hashes.size();
-  for (std::size_t i = 0; cancels && i < found.size(); ++i)
-    if (name_hash(*text_of(found[i])) != popped->hashes[i]) return false;
-  for (const Range& range : std::views::reverse(ranges)) {
-    const auto first = list.elements.begin() + static_cast<std::ptrdiff_t>(range.first);
-    list.elements.erase(first, first + static_cast<std::ptrdiff_t>(range.count));
-    list.in_front -= std::min(list.in_front - std::min(list.in_front, range.first), range.count);
-  }
-  if (!cancels) {
-    keep(step);
-    open_->joined.reset();
-    return true;
-  }
+  if (found.size() < popped.hashes.size()) return keep(step), open_->joined.reset();
   for (const Element& each : found) {
     combine(each.push->step, step);
-    text_of(each).reset();
+    each.push->arguments[each.argument].reset();
     each.push->is_stale = true;
     release(each.push);
   }
-  return true;
 }
 
 // Groups refer to entries and count them, so nothing is dropped from a stream whose groups change.

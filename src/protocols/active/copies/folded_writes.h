@@ -10,7 +10,6 @@
 // Threads      None.
 #pragma once
 
-#include <deque>
 #include <list>
 #include <unordered_map>
 
@@ -58,12 +57,6 @@ class FoldedWrites {
     Place push;
     std::size_t argument;
   };
-  // The part of a list that the kept writes have pushed. The other elements lie between the first
-  // `in_front` of these and the rest.
-  struct List {
-    std::deque<Element> elements;
-    std::size_t in_front = 0;
-  };
   // The kept writes that later ones may still change.
   struct Open {
     std::unordered_map<std::string, Cell> cells;
@@ -72,7 +65,9 @@ class FoldedWrites {
     std::uint64_t joined_name = 0;
     std::size_t joined_bytes = 0;
     Writer pusher = 0;
-    std::optional<List> list;
+    std::int64_t pushes = 0;
+    // The elements that the kept writes have pushed, by their hashes and their order in the list.
+    std::map<std::pair<std::uint64_t, std::int64_t>, Element> elements;
     std::map<values::StreamId, Place> entries;
     values::StreamId trimmed_below;
   };
@@ -94,7 +89,7 @@ class FoldedWrites {
   Cell& cell_of(Type type, Bytes name);
   Place join(const Step& step, const Write& write, std::size_t uses);
   void change_list(const Step& step, const Write& write);
-  bool pop(const Step& step, const Write& write);
+  void pop(const Step& step, const Write& write);
   void change_stream(const Step& step, const Edit& edit);
 
   std::list<Kept> kept_;

@@ -85,7 +85,8 @@ class KeyReplay {
     Lifetime created{name_};
     if (entry() != nullptr && edit.type == Type::hash && edit.action == Action::change)
       created.field = edit.cells[0].name;
-    if (!created.deadline_in(entry())) out_.add_write(database_, created.expiry_command(data_.now()));
+    if (!created.deadline_in(entry()))
+      out_.add_write(database_, created.expiry_command(data_.now()));
   }
 
   // ---- The whole key.
@@ -332,15 +333,13 @@ class KeyReplay {
         add_element(value, given.name == short_name("rpush") ? "-1" : "1");
     if (!parsed.is_by_index() || !given.note || !given.note->content.contains('#'))
       return write(given.words);
-    const bool is_at_tail = given.name == short_name("rpop") ||
-                            (given.name == short_name("ltrim") && given.words[2] == "0");
-    for (Unpacker in(given.note->content.substr(given.note->content.find('#') + 1));
-         !in.is_at_end();) {
-      Element& element = elements_[in.hash()];
+    const Popped popped = popped_by(given);
+    for (const std::uint64_t hash : popped.hashes) {
+      Element& element = elements_[hash];
       if (sets && element.count != 1) return element.count > 0 && write(given.words);
       if (element.count == 0) continue;
       if (sets) write({"LINSERT", name_, "BEFORE", element.value, given.words[3]});
-      const Bytes end = is_at_tail ? "-1" : "1";
+      const Bytes end = popped.is_at_tail ? "-1" : "1";
       write({"LREM", name_, element.near.empty() ? end : element.near, element.value});
       --element.count;
     }

@@ -144,7 +144,9 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
     cover_.has_whole_keys = true;
     return;
   }
-  const auto is_local = [](const auto& step) { return Writes(step.command, 0, 0).next()->is_local(); };
+  const auto is_local = [](const auto& step) {
+    return Writes(step.command, 0, 0).next()->is_local();
+  };
   if (std::ranges::all_of(key.theirs, is_local)) key.theirs.clear();
   // A key that they have not changed must end with our value. If we lack it, although we have not
   // written it, then it was removed without a trace.

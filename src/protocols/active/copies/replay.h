@@ -1,15 +1,9 @@
 // Replay: keeps the writes that a site cannot merge with its copy of another site, because their
-// authors had not seen all that the other site has trimmed.
+// authors had not seen all that the other site has trimmed. The rules are under "Full copies" in
+// docs/internals/protocols/active-sites.md, and in untraced_key.h for changes without a trace.
 //
 // Vocabulary   *Ours* is what this site had before the copy, and *theirs* is what it has copied. A
 //              key is *contested* if they may have changed it by a write that we lacked.
-// How it works The site reads and folds those writes beforehand (lacked_writes.h), and runs what
-//              remains on the copied keys (key_replay.h). That becomes one new section which covers
-//              them (section.h), and which all sites merge as usual.
-// Last resort  If some of our writes to a key have left the journal, or cannot run again, the key
-//              is decided as a whole. It keeps our value unless it is contested. Otherwise the
-//              later value wins, or theirs if the time of that is unknown, and the other is set
-//              aside. Keys that we may have changed without a trace follow untraced_key.h.
 // Threads      The caller is alone on the node. It holds views of their journal.
 #pragma once
 

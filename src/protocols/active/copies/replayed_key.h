@@ -38,4 +38,11 @@ struct ReplayedKey {
   bool is_contested() const { return their_time != 0 || untraced_until != 0 || !theirs.empty(); }
 };
 
+// The elements that a write has removed from a list or replaced, if its Note::list names them.
+struct Popped {
+  std::vector<std::uint64_t> hashes{};
+  bool is_at_tail = false;
+};
+Popped popped_by(const Write& write);
+
 }  // namespace banyan::active

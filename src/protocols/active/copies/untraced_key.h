@@ -20,8 +20,8 @@
 
 namespace banyan::active {
 
-// Returns true if `entry` differs from `value`, which comes from whole_commands(), in data that have
-// not expired.
+// Returns true if `entry` differs from `value`, which comes from whole_commands(), in data that
+// have not expired.
 bool differs(Bytes name, const store::Entry* entry, Bytes value, UnixMs now);
 
 // The key existed here, and now has their value. Returns true if ours was written as a whole.

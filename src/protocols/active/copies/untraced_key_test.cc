@@ -122,7 +122,7 @@ TEST(Untraced, a_renewed_field_that_the_other_site_lacks_is_set_aside) {
   ASSERT_TRUE(sites.settle());
   write_to(sites, 0, "HPERSIST k FIELDS 1 f");
   sites.advance(100);
-  sites[1].lifetimes().horizon.final_before = store::kNever;
+  sites[1].rules().lifetimes().horizon.final_before = store::kNever;
   sites[1].expire();
   write_apart(sites, 1, "SET other 1");
   expect_outcome(sites, 0, {.outcome = "g=2[g=2 f=1]"});

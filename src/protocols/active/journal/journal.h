@@ -96,11 +96,11 @@ class Journal {
   // Prefetches what add() reads for these keys, and their last writes in the sections starting at
   // `from`. Returns false if no key has more than a few writes.
   bool prefetch(const SomeKeys& keys, Number from) const;
+  // With kParked added to the database, this finds the expiries that park data of the key.
   Ref last_of(unsigned database, Bytes key) const;
-  Ref last_parking(unsigned database, Bytes key) const { return last_of(database + kParked, key); }
+  static constexpr unsigned kParked = 1 << 16;
   // The sections that may park data, in ascending order. They need no index.
   const std::deque<Number>& parkings() const { return parkings_; }
-  bool has_flush(unsigned database, Ref after, Ref before) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
@@ -170,7 +170,6 @@ class Journal {
     Position position;
     Number number;
   };
-  static constexpr unsigned kParked = 1 << 16;  // is added to the number of a database
   static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;

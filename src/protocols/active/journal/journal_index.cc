@@ -200,13 +200,6 @@ bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visi
   return false;
 }
 
-bool Journal::has_flush(unsigned database, Ref after, Ref before) const {
-  return std::any_of(
-      std::ranges::upper_bound(flushes_, after, {}, &Flush::ref),
-      std::ranges::lower_bound(flushes_, std::max(before, after + 1), {}, &Flush::ref),
-      [&](const Flush& each) { return each.empties(database); });
-}
-
 // Adds the first and the last flush of each run between two refs, the latest first. The key has no
 // write between these refs, so the other flushes remove nothing from it.
 void Journal::add_flushes(Ref after, Ref before, Number from, unsigned database,

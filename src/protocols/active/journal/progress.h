@@ -1,12 +1,8 @@
-// Progress: which writes a site has, for each slot.
+// Progress: which writes a site has, for each slot (docs/internals/protocols/active-sites.md).
 //
-// Vocabulary   A *writer* is one primary during one period of service. Each start and each
-//              promotion creates a new writer, so that writes which a site has lost are never
-//              confused with later ones. A *dot* identifies a write by its writer and its
-//              *position*, which is the number of bytes that the writer has written up to the end
-//              of the write. The dot's *time* follows the wall clock, and is later than everything
-//              that the writer had seen. The *floor* is a time up to which all writes count as
-//              seen, which allows past writers to be forgotten.
+// Vocabulary   The *position* of a write is the number of bytes that its writer has written up to
+//              its end. The *floor* is a time up to which all writes count as seen, which allows
+//              past writers to be forgotten.
 // Invariants   Spans are in ascending order and do not overlap. Adjacent spans with the same Seen
 //              are joined.
 // Threads      None; values.
