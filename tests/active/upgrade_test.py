@@ -19,7 +19,7 @@ from lib.wait import wait_until
 
 TWO, THREE = ("ams", "fra"), ("ams", "fra", "rom")
 # Sites of 0.4.0 and earlier disagree on these aspects of a stream even among themselves, and ACTIVE
-# VERIFY does not compare them. They count only for keys that no such site has merged.
+# VERIFY does not compare them. They count only for keys that no such site has merged or expired.
 NOT_MERGED = ("last-generated-id", "entries-added", "max-deleted-entry-id", "entries-read", "lag",
               "consumers", "all pending IDs", "delivery counts")
 
@@ -80,8 +80,7 @@ class Upgrade(Story):
 
     def step(self, isolated: str | None, upgrades: str = "", rolls_back: str = "") -> None:
         """An outage, during which some sites change their version."""
-        earlier_merges = any(self.linked_with(name, isolated) for name in self.names
-                             if name not in self.upgraded)
+        has_earlier = self.upgraded != set(self.names)
         changes = [partial(self.replace, name, program)
                    for names, program in ((upgrades, server_path()), (rolls_back, self.previous))
                    for name in names.split()]
@@ -90,7 +89,7 @@ class Upgrade(Story):
         self.check_agreement()
         self.check_counters()
         if self.upgraded == set(self.names):
-            self.check_like_plain(self.prefix, NOT_MERGED if earlier_merges else ())
+            self.check_like_plain(self.prefix, NOT_MERGED if has_earlier else ())
 
     def check_agreement(self) -> None:
         first, *others = self.names

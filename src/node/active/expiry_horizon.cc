@@ -7,17 +7,15 @@ namespace banyan::node {
 bool ExpiryHorizon::is_away(SitePeer& peer, std::int64_t lag_ms) {
   constexpr Duration kPatience = 1s;
   const Instant now = context_.now();
-  const active::Time time = context_.data.site().time_at(context_.data.now());
-  Heard& heard = heard_.try_emplace(peer.name(), Heard{0, now, time}).first->second;
+  Heard& heard = heard_.try_emplace(peer.name(), Heard{0, now}).first->second;
   const bool has_advanced = peer.clock() > heard.clock;
   const bool is_arriving = peer.state() == SiteLink::State::catching_up;
   heard.clock = peer.clock();
   if (is_arriving || (has_advanced && std::chrono::milliseconds(lag_ms) < kPatience))
     heard.at = now;
-  if (is_arriving || has_advanced) heard.time = time;
   if (peer.state() > SiteLink::State::down && now - heard.at <= kPatience) return false;
-  absence_.sites.push_back(peer.name());
-  absence_.since = std::max(absence_.since, heard.time + (kPatience / 1ms) * active::kTimePerMs);
+  if (!known_to_absent_) known_to_absent_.emplace();
+  known_to_absent_->add(context_.data.peers().has(peer.name()));
   return true;
 }
 
@@ -44,9 +42,9 @@ void ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
 void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
   const UnixMs now = context_.data.now();
   note_protocols(peers);
-  const bool may_go_ahead = context_.data.site().may_revive && !is_catching_up;
+  const bool may_go_ahead = protocol_ >= active::kProtocolOfLocalExpiries && !is_catching_up;
   certain_ = of_deletions_ = store::kNever;
-  absence_.sites.clear();
+  known_to_absent_.reset();
   for (SitePeer& peer : peers) {
     if (context_.data.site().given_up().contains(peer.name())) continue;
     const std::int64_t lag_ms = peer.lag_ms();
@@ -69,15 +67,15 @@ void ExpiryHorizon::apply() {
   const auto parks = std::make_shared<std::atomic<bool>>(!site.journal().parkings().empty());
   log.horizon = {may_return ? 0 : certain_, may_lack_keys(), [parks] { return parks->load(); }};
   if (protocol_ < active::kProtocolOfLocalExpiries) return;
-  log.horizon.choose = [&data, main = &context_.node.main_worker().dispatcher().context(), parks,
-                        absence = absence_](const commands::Context& of, unsigned database,
-                                            Bytes key, bool is_field) {
-    const active::Expiry kind = &of != main
-                                    ? active::Expiry::parking
-                                    : choose_expiry(data.site().journal(), data.site().name(),
-                                                    absence, database, key, is_field);
-    if (kind == active::Expiry::parking) *parks = true;
-    return kind;
+  log.horizon.parks = [&data, main = &context_.node.main_worker().dispatcher().context(), parks,
+                       known = known_to_absent_](const commands::Context& of, unsigned database,
+                                                 Bytes key, bool is_field) {
+    // Data that the absent sites never had need not be kept, but must end everywhere.
+    if (&of == main && known &&
+        is_begun_here(data.site().journal(), data.site().name(), *known, database, key,
+                      is_field ? 8 : 1024))
+      return false;
+    return *parks = true;
   };
 }
 

@@ -3,9 +3,7 @@
 //
 // The rule     Data are deleted when no renewal can arrive any more, because this site has all
 //              writes that the others made before the deadline. A site that is away is not waited
-//              for, or its absence would fill the memory of the others. The data are parked for the
-//              case that it has renewed them (protocols/active/expiry.h). A site of version 0.3.0,
-//              or of an unknown version, is always waited for.
+//              for, provided that all sites are known to support parking (protocols/active/expiry.h).
 // Threads      The main worker's thread, inside the gate.
 #pragma once
 
@@ -34,15 +32,14 @@ class ExpiryHorizon {
  private:
   struct Heard {
     UnixMs clock = 0;
-    Instant at;             // when the site was last in step
-    active::Time time = 0;  // the same, as the time of a write
+    Instant at;  // when the site was last in step
   };
   bool is_away(SitePeer& peer, std::int64_t lag_ms);
 
   SiteContext& context_;
   std::map<std::string, Heard> heard_;
   UnixMs certain_ = 0, of_deletions_ = 0;
-  active::Absence absence_;
+  std::optional<active::Progress> known_to_absent_;  // nullopt unless a site is away
   unsigned protocol_ = 0;     // the lowest version of all sites; 0 if one is unknown
   UnixMs deleted_until_ = 1;  // an earlier primary may have deleted data, too
 };

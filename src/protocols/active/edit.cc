@@ -46,7 +46,7 @@ void read_lifetime(const Write& write, Edit& edit) {
   edit.is_emptied = write.words[0] == resp::kDeletionOfEmptied;
   if (!write.note) return;
   if (Bytes content = write.note->content; edit.is_expiry && write.note->kind == Note::below)
-    edit.expired_at = parse_int(take_until(content, '='));
+    edit.expired_at = parse_int(take_until(content, '=')).value_or(0);
   if (edit.action != Action::deadline && edit.change != Change::field_deadline) return;
   const std::optional<Revival> revival = Revival::of(write);
   if (!revival || edit.cells.empty()) return;

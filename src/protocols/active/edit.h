@@ -74,7 +74,7 @@ struct Edit {
   // These are explained in expiry.h.
   bool begins_key = false, begins_cells = false;
   bool is_revival = false;             // `action` then describes only its command
-  std::optional<UnixMs> expired_at{};  // not set if the removal is final
+  std::optional<UnixMs> expired_at{};  // the deadline that it names, or 0 if it is final
 
   bool removes_key() const { return replaces || action == Action::remove_key; }
   bool is_by_client() const { return !is_expiry && !is_emptied; }

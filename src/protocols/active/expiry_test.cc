@@ -220,7 +220,7 @@ TEST(Expiry, nothing_is_revived_beside_a_site_that_would_ignore_it) {
   TestSites sites(2);
   for (TestSite& site : sites) {
     site.site().may_revive = false;
-    site.rules().lifetimes().horizon.choose = nullptr;
+    site.rules().lifetimes().horizon.parks = nullptr;
   }
   play(sites, "a SET k v PX 100 | b<a | a PEXPIRE k 900 | +200 | b!");
   ASSERT_TRUE(sites.settle() && sites.agree());

@@ -11,6 +11,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
       ended != Beginning::none && !edit.replaces)
     end_earlier_life(ended, edit, by, found);
   is_by_client_ = edit.is_by_client();
+  if (by.site == site_ && edit.expired_at) has_own_expiry_ = true;
+  if (by.site == site_ && is_by_client_) has_own_client_ = true;
   if (edit.removes_key()) remove_key(edit, by, found);
   if (edit.begins_key) begin_key(edit, by);
   const std::vector<Dot> beaten = beaten_by(edit, by);

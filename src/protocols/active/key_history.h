@@ -200,6 +200,8 @@ class KeyHistory {
   std::map<std::pair<Type, Bytes>, Seen> client_puts_, client_removes_;
   std::size_t lapses_ = 0;  // the number of revivals, and of the changes that are in `lapsed`
 
+  bool has_own_expiry_ = false, has_own_client_ = false;  // among the writes of this site
+
   // The state of the current write.
   bool is_shown_ = true, is_new_to_list_ = false, is_by_client_ = true;
   // The changes that have not been applied to the keyspace yet.

@@ -71,13 +71,15 @@ void KeyHistory::show(Block& out, Findings& found) {
 
   entry = out.data().find(database_, key_);
   const bool is_new = !existed && entry != nullptr;
+  out.set_deadline(database_, key_,
+                   std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
+  // If only its own expiry has made this site differ, the answer to that expiry mends everything.
+  if (has_own_expiry_ && !has_own_client_) return;
   // A deadline that arrived while the key was missing here has taken effect only in other sites, so
   // it needs a repair.
   if (!std::ranges::all_of(deadlines_, &Deadline::is_outlived) && (is_new || entry == nullptr) &&
       !(type_ == Type::string && is_removal))
     found.repairs_deadline = true;
-  out.set_deadline(database_, key_,
-                   std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
   // The key has become empty here. Sites that still have some of its elements must learn that its
   // deadline is gone.
   if (existed && entry == nullptr && !is_removal && before != kNoExpiry)

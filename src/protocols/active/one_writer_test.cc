@@ -19,7 +19,7 @@ class OneWriter {
       : sites_(sites), plain_(plain), rng_(seed), overflows_(overflows) {
     for (TestSite& site : sites) site.start();
     plain.start();
-    plain.rules().lifetimes().horizon.choose = nullptr;
+    plain.rules().lifetimes().horizon.parks = nullptr;
   }
 
   // Returns what has happened if a site differs in the end.

@@ -23,19 +23,17 @@ void add_outcome(Block& outcome, Block& out) {
 
 }  // namespace
 
-// Data that the absent sites never had need not be kept. The site that has begun them ends them for
-// all, because others may have merged them with data that live longer.
-Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key, bool is_field) {
-  Journal::Ref ref = absence.sites.empty() ? 0 : journal.last_of(database, key);
-  for (int left = is_field ? 8 : 1024; left > 0 && journal.is_kept(ref); --left) {
+bool is_begun_here(const Journal& journal, Bytes site, const Progress& known, unsigned database,
+                   Bytes key, int writes_max) {
+  for (Journal::Ref ref = journal.last_of(database, key); writes_max > 0 && journal.is_kept(ref);
+       --writes_max, ref = journal.before(ref)) {
     const Section section = journal.at(journal.number_of(ref));
-    if (section.time <= absence.since || std::ranges::count(absence.sites, section.site) > 0) break;
-    Writes writes = journal.writes_from(std::exchange(ref, journal.before(ref)), database);
+    if (section.is_in(known)) break;
+    Writes writes = journal.writes_from(ref, database);
     if (std::ranges::any_of(edits_of(*writes.next(), key), &Edit::begins_key))
-      return section.site == site ? Expiry::shared : Expiry::final;
+      return section.site == site;
   }
-  return Expiry::parking;
+  return false;
 }
 
 bool ParkedData::is_indexed() { return journal_.index(journal_.end(), kBytesAtOnce); }

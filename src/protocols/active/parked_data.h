@@ -13,15 +13,9 @@
 
 namespace banyan::active {
 
-// The sites that are away, and the time after which no write has reached them.
-struct Absence {
-  std::vector<std::string> sites{};
-  Time since = 0;
-};
-// Returns how this site logs an expiry that no client has caused, and that is not final by its
-// deadline. Only the last few writes to the key that are in the index are searched.
-Expiry choose_expiry(const Journal& journal, Bytes site, const Absence& absence, unsigned database,
-                     Bytes key, bool is_field);
+// Returns true if this site has begun the key with one of its last writes, which `known` lacks.
+bool is_begun_here(const Journal& journal, Bytes site, const Progress& known, unsigned database,
+                   Bytes key, int writes_max);
 
 class ParkedData {
  public:

@@ -34,11 +34,10 @@ class TestSite final : public Data {
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
     rules_.lifetimes().horizon.has_parked = [this] { return !site_->journal().parkings().empty(); };
-    rules_.lifetimes().horizon.choose = [this](const commands::Context&, unsigned database,
-                                               Bytes key, bool is_field) {
+    rules_.lifetimes().horizon.parks = [this](auto&, unsigned database, Bytes key, bool) {
       (void)site_->index_some(SIZE_MAX);
-      return choose_expiry(site_->journal(), site_->name(), {names_except_own(), heard_at_},
-                           database, key, is_field);
+      return !is_begun_here(site_->journal(), site_->name(), peers_->kept_by_all(), database, key,
+                            8);
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {
@@ -55,7 +54,6 @@ class TestSite final : public Data {
     certain_.assign(names_.size(), 0);
     certain_[number_] = store::kNever;
     rules_.lifetimes().horizon.final_before = 0;
-    heard_at_ = 0;
     conflicts.clear();
     dropped.clear();
     Site::write_own_slots(Slots::all(), false, *this);
@@ -232,13 +230,10 @@ class TestSite final : public Data {
     site_ = std::move(site);
     site_->may_revive = true;
     peers_.emplace(*site_);
-    peers_->set_names(names_except_own());
-    ++writer_;
-  }
-  std::vector<std::string> names_except_own() const {
     std::vector<std::string> others = names_;
     std::erase(others, names_[number_]);
-    return others;
+    peers_->set_names(others);
+    ++writer_;
   }
   // This site has all that the other has. See ExpiryHorizon.
   void hear(TestSite& other) {
@@ -248,7 +243,6 @@ class TestSite final : public Data {
         certain = std::min(certain, static_cast<UnixMs>(section.time / kTimePerMs));
     site_->parked().passed[other.site().name()] = certain_[other.number_] = certain;
     rules_.lifetimes().horizon.final_before = std::ranges::min(certain_);
-    heard_at_ = site_->time_at(now());
   }
 
   static void describe(const Write& write, std::vector<std::string>& parts) {
@@ -302,7 +296,6 @@ class TestSite final : public Data {
   const std::vector<std::string> names_;
   const unsigned number_;
   std::vector<UnixMs> certain_;  // by site
-  Time heard_at_ = 0;
   Writer writer_ = (number_ + 1) * Writer{1'000'000'000};
   store::Keyspace keyspace_;
   commands::Context context_{.keyspace = keyspace_, .rng = Rng(1), .now = 1'700'000'000'000};

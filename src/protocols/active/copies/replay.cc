@@ -147,7 +147,8 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
   const auto is_local = [](const auto& step) {
     return Writes(step.command, 0, 0).next()->is_local();
   };
-  if (std::ranges::all_of(key.theirs, is_local)) key.theirs.clear();
+  if (key.their_time == 0 && key.untraced_until == 0 && std::ranges::all_of(key.theirs, is_local))
+    key.theirs.clear();
   // A key that they have not changed must end with our value. If we lack it, although we have not
   // written it, then it was removed without a trace.
   const bool is_ours = !key.is_contested() && (key.our_time != 0 || !key.ours.empty() ||
