@@ -88,7 +88,8 @@ class Upgrade(Story):
         self.outage(isolated, *changes, is_freed=False)
         self.check_agreement()
         self.check_counters()
-        if self.upgraded == set(self.names):
+        # An earlier version shares its expiries, which a third site answers even without clients.
+        if self.upgraded == set(self.names) and not (has_earlier and isolated and self.names == THREE):
             self.check_like_plain(self.prefix, NOT_MERGED if has_earlier else ())
 
     def check_agreement(self) -> None:

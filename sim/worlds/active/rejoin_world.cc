@@ -275,6 +275,7 @@ class RejoinScenario {
       SiteContent content;
       add_content(*server, content);
       if (!first) first = content;
+      for (const auto& [key, value] : content) first->try_emplace(key);
       for (const auto& [key, value] : *first)
         if (content[key] != value)
           out += fmt::format("  {}: {}, not {}\n", key, content[key], value);

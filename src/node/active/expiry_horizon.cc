@@ -71,9 +71,9 @@ void ExpiryHorizon::apply() {
                        known = known_to_absent_](const commands::Context& of, unsigned database,
                                                  Bytes key, bool is_field) {
     // Data that the absent sites never had need not be kept, but must end everywhere.
+    const auto begins = [](const active::Edit& edit) { return edit.begins_key; };
     if (&of == main && known &&
-        is_begun_here(data.site().journal(), data.site().name(), *known, database, key,
-                      is_field ? 8 : 1024))
+        is_own_last(data.site(), database, key, begins, *known, is_field ? 8 : 1024))
       return false;
     return *parks = true;
   };

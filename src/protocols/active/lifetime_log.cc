@@ -216,8 +216,8 @@ void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
       is_emptied ? context.now - 1 : lifetime.deadline_in(&entry).value_or(kNoExpiry);
   const bool is_final = deadline < horizon.final_before;
   const bool is_local =
-      !is_in_write && horizon.parks &&
-      (is_final || horizon.parks(context, database, entry.key(), field || is_emptied));
+      !is_in_write && (is_final || (horizon.parks && horizon.parks(context, database, entry.key(),
+                                                                   field || is_emptied)));
   const Expiry kind = !is_local ? Expiry::shared : is_final ? Expiry::final : Expiry::parking;
   if (kind != Expiry::shared || (!is_final && !is_emptied))
     return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});

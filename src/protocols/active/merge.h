@@ -28,7 +28,7 @@ struct MergeState {
 class Merge {
  public:
   Merge(std::string site, Journal& journal)
-      : journal_(journal), histories_(std::move(site), journal), parked_(journal) {}
+      : journal_(journal), histories_(site, journal), parked_(std::move(site), journal) {}
 
   // Commands that this site must log as its own writes before it merges any more.
   using Answers = std::vector<std::pair<unsigned, std::string>>;

@@ -23,19 +23,6 @@ void add_outcome(Block& outcome, Block& out) {
 
 }  // namespace
 
-bool is_begun_here(const Journal& journal, Bytes site, const Progress& known, unsigned database,
-                   Bytes key, int writes_max) {
-  for (Journal::Ref ref = journal.last_of(database, key); writes_max > 0 && journal.is_kept(ref);
-       --writes_max, ref = journal.before(ref)) {
-    const Section section = journal.at(journal.number_of(ref));
-    if (section.is_in(known)) break;
-    Writes writes = journal.writes_from(ref, database);
-    if (std::ranges::any_of(edits_of(*writes.next(), key), &Edit::begins_key))
-      return section.site == site;
-  }
-  return false;
-}
-
 bool ParkedData::is_indexed() { return journal_.index(journal_.end(), kBytesAtOnce); }
 
 // Data that are at rest need not be put back for a write that removes them.
@@ -89,44 +76,39 @@ void ParkedData::restore_apart(const KeyName& name, Data& data) {
 void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, UnixMs from) {
   const auto& [database, key] = name;
   const Journal::Ref last = journal_.last_of(database + Journal::kParked, key);
-  const auto known = read_until_.find(name);
-  const Journal::Ref until = known != read_until_.end() ? known->second : 0;
+  const Journal::Ref until = read_until_.contains(name) ? read_until_.at(name) : 0;
+  const store::Entry* const entry = out.data().find(database, key);
   Journal::Ref later = journal_.last_of(database, key);
   std::set<Bytes> written;
-  bool is_written = false, is_removed = false, has_fields = false;
-  std::optional<UnixMs> deadline;
+  std::map<std::optional<Bytes>, Write> found;  // by field, so the key as a whole comes first
+  bool is_removed = false, is_needed = entry == nullptr;
   for (Journal::Ref ref = last; ref > until && journal_.is_kept(ref); ref = journal_.before(ref)) {
-    Writes parkings = journal_.writes_from(ref, database);
-    const Write& parking = *parkings.next();
+    const Write parking = *journal_.writes_from(ref, database).next();
     if (!parking.is_parking() || parking.words[1] != key) continue;
-    Lifetime parked{key};
-    if (ref == last && parking.words.size() > 2 && deadline_of(parking) < from) return;
-    if (parking.words.size() > 2) parked.field = parking.words[2];
-    has_fields = has_fields || parked.field;
-    for (; later > ref && !is_removed; later = journal_.before(later)) {
-      Writes writes = journal_.writes_from(later, database);
-      for (const Edit& edit : edits_of(*writes.next(), key)) {
-        is_written = true;
+    const Author by = author_of(journal_.at(journal_.number_of(ref)), parking, key);
+    const auto field = parking.words.size() > 2 ? std::optional(parking.words[2]) : std::nullopt;
+    is_needed = is_needed || (field && deadline_of(parking) >= from);
+    if (!is_needed && by.site == site_) return;
+    for (; later > ref && !is_removed; later = journal_.before(later))
+      for (const Edit& edit : edits_of(*journal_.writes_from(later, database).next(), key)) {
         is_removed = is_removed || edit.removes_key() || edit.begins_key;
         for (const Edit::Cell& cell : edit.cells) written.insert(cell.name);
       }
-    }
     Journal::Chain without_writes{0, ref, end, journal_.first(), database};
     std::vector<Journal::Ref> flushes;
     (void)journal_.follow(without_writes, 0, flushes);
     if (is_removed || !flushes.empty()) break;
-    const Author by = author_of(journal_.at(journal_.number_of(ref)), parking, key);
-    if (by.had == nullptr || parked.deadline_in(out.data().find(database, key)) ||
-        (parked.field ? written.contains(*parked.field) : is_written) ||
-        journal_.unseen_by(parking, by, later, journal_.first()) != Journal::Unseen::none)
-      continue;
-    const Bytes content = parking.note->content;
-    out.run_all(database, content.substr(content.find('=') + 1));
-    // A hash that has lost its last field has no value, so it gets its deadline with the fields.
-    if (!parked.field && !deadline) deadline = deadline_of(parking);
+    if (by.had != nullptr && (field ? !written.contains(*field) : written.empty()) &&
+        journal_.unseen_by(parking, by, later, journal_.first()) == Journal::Unseen::none)
+      found.emplace(field, parking);
   }
-  if (deadline) out.set_deadline(database, key, *deadline);
-  if (has_fields || is_written) read_until_[name] = last;
+  if (!written.empty() || (!found.empty() && found.rbegin()->first)) read_until_[name] = last;
+  const bool is_of_key = entry == nullptr && found.contains(std::nullopt);
+  for (const auto& [field, parking] : found)
+    if (!Lifetime{key, field}.deadline_in(out.data().find(database, key)))
+      out.run_all(database, parking.note->content.substr(parking.note->content.find('=') + 1));
+  // A hash that has lost its last field has no value, so it gets its deadline after the fields.
+  if (is_of_key) out.set_deadline(database, key, deadline_of(found.begin()->second));
 }
 
 void ParkedData::after_trim() {

@@ -13,13 +13,9 @@
 
 namespace banyan::active {
 
-// Returns true if this site has begun the key with one of its last writes, which `known` lacks.
-bool is_begun_here(const Journal& journal, Bytes site, const Progress& known, unsigned database,
-                   Bytes key, int writes_max);
-
 class ParkedData {
  public:
-  explicit ParkedData(Journal& journal) : journal_(journal) {}
+  ParkedData(std::string site, Journal& journal) : site_(std::move(site)), journal_(journal) {}
 
   // Call this before the section is merged. Returns false if it must be called again, because it
   // has only built a part of the index.
@@ -40,6 +36,7 @@ class ParkedData {
  private:
   bool is_indexed();
 
+  const std::string site_;
   Journal& journal_;
   std::map<KeyName, Journal::Ref> read_until_;  // the last expiry that was dealt with
   Journal::Number checked_until_ = 0;           // by restore_early()

@@ -36,8 +36,8 @@ class TestSite final : public Data {
     rules_.lifetimes().horizon.has_parked = [this] { return !site_->journal().parkings().empty(); };
     rules_.lifetimes().horizon.parks = [this](auto&, unsigned database, Bytes key, bool) {
       (void)site_->index_some(SIZE_MAX);
-      return !is_begun_here(site_->journal(), site_->name(), peers_->kept_by_all(), database, key,
-                            8);
+      const auto begins = [](const Edit& edit) { return edit.begins_key; };
+      return !is_own_last(*site_, database, key, begins, peers_->kept_by_all());
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {

@@ -91,7 +91,7 @@ Copy::Preparation* preparation_of(const Site& site, Copy& copy, Data& data) {
 }
 
 bool needs_replay(const Site& site, const SlotState& state) {
-  return !state.has.has(site.has().only(state.slots));
+  return !site.journal().empty() || !state.has.has(site.has().only(state.slots));
 }
 
 // Returns false if `work` has run out.

@@ -260,7 +260,9 @@ class KeyReplay {
 
   bool set_deadline(const Parsed& parsed, const Step& step) {
     // A site that had forgotten this one has deleted expired keys without waiting for renewals.
-    if (entry() == nullptr) return key_.untraced_until < step.dot.time || !key_.exists;
+    if (entry() == nullptr)
+      return !key_.exists || (key_.untraced_until < step.dot.time &&
+                              std::ranges::none_of(key_.theirs, is_expiry_of_key));
     const UnixMs ours = *parsed.edit.deadline;
     if (their_deadline_ && !removal_ && ours != kNoExpiry &&
         (their_deadline_ == kNoExpiry || their_deadline_ > ours)) {

@@ -20,11 +20,6 @@ bool is_deletion(const Step& step) {
   return edit.removes_key() && edit.is_by_client();
 }
 
-bool is_expiry_of_key(const Step& step) {
-  const Edit edit = edit_of(step);
-  return edit.removes_key() && edit.expired_at;
-}
-
 // Returns true if the first of our writes went to data that both sides had.
 bool begins_with_shared(const ReplayedKey& key) {
   return !key.ours.empty() && !edit_of(std::ranges::min(key.ours, {}, &Step::dot)).begins_key;
@@ -33,6 +28,11 @@ bool begins_with_shared(const ReplayedKey& key) {
 bool has_begun_anew(const ReplayedKey& key) { return key.their_times(Traces::kBeginning).put != 0; }
 
 }  // namespace
+
+bool is_expiry_of_key(const Step& step) {
+  const Edit edit = edit_of(step);
+  return edit.removes_key() && edit.expired_at;
+}
 
 bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
   const auto has_deadline = [](const Step& step) { return edit_of(step).deadline.has_value(); };

@@ -8,6 +8,7 @@
 
 namespace banyan::active {
 
+bool is_expiry_of_key(const ReplayedKey::Step& step);
 // Returns true if the first expiry at this site also ends the key in the other site's copy. That is
 // the case if this site had deleted the key before, or had itself set the deadline that expired,
 // and nothing shows that the other site has set a later deadline meanwhile.

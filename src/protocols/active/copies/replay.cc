@@ -21,7 +21,14 @@ void Replay::remember(const KeyName& name) {
   const store::Entry* const entry = data_.find(database, key);
   const Time trimmed = our_trimmed_.find(theirs_.has, slot, database, key).key;
   const Time time = std::max(trimmed, ours_.last_time(name));
-  if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) return;
+  if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) {
+    // They may have merged our renewal after beginning the key anew, and still await our revival.
+    const auto renews = [](const Edit& edit) { return edit.action == Edit::Action::deadline; };
+    if (!entry->is_expired(data_.now()) && is_own_last(site_, database, key, renews) &&
+        their_all_.find(has_, slot, database, key, Traces::kBeginning).put != 0)
+      out_.set_aside(database, whole_commands(key, entry));
+    return;
+  }
   keys_[name] = {.value = whole_commands(key, entry),
                  .exists = entry != nullptr,
                  .deadline = entry != nullptr ? entry->expiry() : kNoExpiry,
