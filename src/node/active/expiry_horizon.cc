@@ -56,16 +56,16 @@ void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
   if (of_deletions_ > certain_) deleted_until_ = std::min(of_deletions_, now);
 }
 
-// A site that was forgotten may return with renewals of any age, until it needs a copy anyway. Only
-// the main worker may read the journal, and it deletes the keys that no client asks for.
+// A site that was forgotten may return with renewals of any age. Only the main worker may read the
+// journal, and it deletes the keys that no client asks for.
 void ExpiryHorizon::apply() {
   SiteData& data = context_.data;
   const active::Site& site = data.site();
   active::LifetimeLog& log = data.rules().lifetimes();
-  const bool may_return = !site.given_up().empty() && site.confirmed().has(site.rested());
   data.read();
   const auto parks = std::make_shared<std::atomic<bool>>(!site.journal().parkings().empty());
-  log.horizon = {may_return ? 0 : certain_, may_lack_keys(), [parks] { return parks->load(); }};
+  log.horizon = {site.given_up().empty() ? certain_ : 0, may_lack_keys(),
+                 [parks] { return parks->load(); }};
   if (protocol_ < active::kProtocolOfLocalExpiries) return;
   log.horizon.parks = [&data, main = &context_.node.main_worker().dispatcher().context(), parks,
                        known = known_to_absent_](const commands::Context& of, unsigned database,

@@ -107,7 +107,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     else if (write->is_function() && out != nullptr && run.lacks)
       take_function(*write, run);
     else if (write->is_local())
-      handling = take_local(*write, run, is_indexed);
+      handling = take_local(*write, run);
     else
       handling = is_indexed ? take(*write, run) : begin_anew(*write, run, Handling::as_it_is);
     if (out == nullptr) continue;

@@ -94,9 +94,8 @@ class Merge {
   // merge_expiry.cc
   std::string expiries_before(const Write& write, const Run& run) const;
   static bool revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run);
-  Handling take_local(const Write& write, const Run& run, bool is_indexed);
+  Handling take_local(const Write& write, const Run& run);
   static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
-  bool has_seen_all(const Write& write, Bytes key, const Run& run) const;
 
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);

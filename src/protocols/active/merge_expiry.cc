@@ -1,27 +1,15 @@
 // How a Merge answers expiries, and keeps expired data from returning (expiry.h).
 #include "data/values/hash_value.h"
 #include "protocols/active/merge.h"
-#include "resp/by_server.h"
 
 namespace banyan::active {
 
-// Call this before the write is added to the index.
-bool Merge::has_seen_all(const Write& write, Bytes key, const Run& run) const {
-  const Author by = author_of(run.section, write, key);
-  return by.had != nullptr && !waiting_.contains({write.database, std::string(key)}) &&
-         journal_.unseen_by(write, by, journal_.last_of(write.database, key), run.window.unseen) ==
-             Journal::Unseen::none;
-}
-
-// A final expiry only saves this site the same work. The deletion of an emptied hash is skipped,
-// because fields that its author has parked may be alive here.
-Merge::Handling Merge::take_local(const Write& write, const Run& run, bool is_indexed) {
+// A local expiry is run only where that changes nothing, so that its section may stay unchanged.
+Merge::Handling Merge::take_local(const Write& write, const Run& run) {
   if (write.keys().first == 0) return Handling::done;
   if (write.is_parking()) (void)journal_.add(write, write.words[1]);
-  return write.is_final() && write.words[0] != resp::kDeletionOfEmptied &&
-                 (!is_indexed || has_seen_all(write, write.words[1], run))
-             ? Handling::as_it_is
-             : Handling::done;
+  const bool exists = run.out == nullptr || run.out->data().find(write.database, write.words[1]);
+  return exists ? Handling::done : Handling::as_it_is;
 }
 
 // The author of this write has seen all others. If it has found its key or field missing, then what
@@ -74,10 +62,13 @@ std::string Merge::expiries_before(const Write& write, const Run& run) const {
   if (is_hash && expiries.empty() && edit.type == Type::hash &&
       (edit.begins_cells || edit.is_expiry))
     for (const Edit::Cell& cell : edit.cells) expire({edit.key, cell.name});
-  return expiries.empty() || waiting_.contains({write.database, std::string(edit.key)}) ||
-                 has_seen_all(write, edit.key, run)
-             ? ""
-             : expiries;
+  const Author by = author_of(run.section, write, edit.key);
+  if (expiries.empty() || by.had == nullptr ||
+      waiting_.contains({write.database, std::string(edit.key)}))
+    return "";
+  const Journal::Ref last = journal_.last_of(write.database, edit.key);
+  return journal_.unseen_by(write, by, last, run.window.unseen) == Journal::Unseen::none ? ""
+                                                                                         : expiries;
 }
 
 // If the write is an expiry of renewed data, this adds a revival to the answers and returns true.

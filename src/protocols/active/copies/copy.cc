@@ -244,7 +244,7 @@ Slots take_copy(Site& site, Copy& copy, const Slots& wanted, Writer writer, Data
   for (auto each = copy.keys.begin(); replay && each != copy.keys.end(); ++each) {
     std::size_t work = SIZE_MAX;
     (void)read_key(site, *prepared, each->first, work);
-    replay->remember(each->first);
+    replay->remember(each->first, !each->second.commands.empty());
   }
   // Functions and indexes belong to no slot. They are copied once, with the first one.
   const bool has_functions = slots.at(site.own_slots().spans()[0].first) != nullptr;

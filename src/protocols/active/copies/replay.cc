@@ -15,17 +15,17 @@ Replay::Replay(const Site& site, const SlotState& theirs, LackedWrites& ours,
       data_(data),
       out_{Block(data)} {}
 
-void Replay::remember(const KeyName& name) {
+void Replay::remember(const KeyName& name, bool is_copied) {
   const auto& [database, key] = name;
   const Slot slot = store::slot_of(key);
   const store::Entry* const entry = data_.find(database, key);
   const Time trimmed = our_trimmed_.find(theirs_.has, slot, database, key).key;
   const Time time = std::max(trimmed, ours_.last_time(name));
   if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) {
-    // They may have merged our renewal after beginning the key anew, and still await our revival.
+    // They may have merged our renewal after a shared expiry, and still await our revival.
     const auto renews = [](const Edit& edit) { return edit.action == Edit::Action::deadline; };
     if (!entry->is_expired(data_.now()) && is_own_last(site_, database, key, renews) &&
-        their_all_.find(has_, slot, database, key, Traces::kBeginning).put != 0)
+        (!is_copied || their_all_.find(has_, slot, database, key).key != 0))
       out_.set_aside(database, whole_commands(key, entry));
     return;
   }

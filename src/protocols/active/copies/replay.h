@@ -20,8 +20,9 @@ class Replay {
   Replay(const Site& site, const SlotState& theirs, LackedWrites& ours, const Traces& their_all,
          Data& data);
 
-  // Call this for each key of either site, before it is replaced.
-  void remember(const KeyName& name);
+  // Call this for each key of either site, before it is replaced. `is_copied` says that they have
+  // it.
+  void remember(const KeyName& name, bool is_copied);
   // Replays the writes that `merged` lacks, as a section of `writer`.
   void write(const Progress& merged, Writer writer, bool has_functions, Block& out);
 
