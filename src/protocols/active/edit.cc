@@ -6,7 +6,7 @@
 #include "base/number.h"
 #include "base/take_until.h"
 #include "data/store/entry.h"
-#include "protocols/active/lifetime_marks.h"
+#include "protocols/active/expiry.h"
 #include "resp/by_server.h"
 
 namespace banyan::active {

@@ -35,8 +35,8 @@ enum class Type : std::uint8_t {
 inline constexpr std::size_t kTypes = 9;
 Type type_of(const store::Entry& entry);
 
-// Sums and bits give the same result in any order, and so do most items (bloom_additions.h),
-// ranges (bit_ranges.h) and edits at paths (document_paths.h).
+// Sums and bits give the same result in any order, and so do most items and ranges
+// (commuting.h), and edits at paths (document_paths.h).
 enum class Change : std::uint8_t { sum, bit, items, range, path, real_sum, field_deadline, other };
 inline constexpr std::size_t kChanges = 8;
 

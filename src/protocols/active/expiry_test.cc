@@ -72,6 +72,25 @@ constexpr ExpiryStory kExpiryStories[] = {
     {"RPUSH k x", "a PEXPIRE k 900 | +200 | b RPUSH k y | a<b | b DEL k", ""},
     {"XADD k 1-1 f x", "a PEXPIRE k 900 | +200 | b XADD k 2-1 f z | a<b | b DEL k", ""},
     {"HSET k f 1", "a PEXPIRE k 900; DEL k | +200 | b HSET k g 1", "g=1"},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b GETDEL k", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b PEXPIRE k 0", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b EXPIREAT k 1", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b GETEX k PXAT 1", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b DELEX k", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b EXPIRE k 5; GETEX k PERSIST; EXPIRE k 0 NX", "v"},
+    {"JSON.SET k $ 1", "a PEXPIRE k 900 | +200 | b! | b JSON.DEL k", ""},
+    {"SADD k x y", "a PEXPIRE k 900 | +200 | b! | b SREM k x", "y"},
+    {"HSET k f 1 g 2", "a PEXPIRE k 900 | +200 | b! | b HGETDEL k FIELDS 1 f", "g=2"},
+    {"HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f",
+     "a PERSIST k; HPERSIST k FIELDS 1 f | +60 | b! | b HPEXPIRE k 0 FIELDS 1 f", "g=2"},
+    // The last field that a client removes or sees expire does not take the parked ones with it.
+    {"HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f",
+     "a PERSIST k; HPERSIST k FIELDS 1 f | +60 | b! | b HDEL k g", "f=1"},
+    {"HSET k f 1; HPEXPIRE k 50 FIELDS 1 f", "a HPERSIST k FIELDS 1 f | +60 | b! | b HSET k g 2",
+     "f=1 g=2"},
+    // A condition is evaluated only at the client's site.
+    {"DEL k", "a SET k v NX | b SET k w NX", "w"},
+    {"DEL k", "a SET k v NX PXAT 1800000000000 | b SET k w PXAT 1800000000000 NX", "w"},
     // The ZADD makes the SADD of c void, and the ZREM then ends the key there with its renewal.
     {"DEL k",
      "a SADD k x; PEXPIRE k 60 | b ZADD k 1 z; ZREM k z; SADD k x | c<a | c PEXPIRE k 900 | "
@@ -191,6 +210,28 @@ TEST(Expiry, a_renewal_counts_although_its_site_is_lost) {
     EXPECT_EQ(value_of(sites[1], "k"), story.outcome);
     EXPECT_EQ(sites[1].content(), sites[2].content());
   }
+}
+
+TEST(Expiry, a_conditional_write_that_replaces_renewed_data_is_listed) {
+  constexpr ExpiryStory kReplacing[] = {{"SET k v", "SET k w NX", "w"},
+                                        {"SET k v", "MSETNX k w", "w"},
+                                        {"SADD k v", "SETNX k w", "w"},
+                                        {"SET k v", "SET o w; RENAMENX o k", "w"},
+                                        {"HSET k f v", "HSETNX k f w", "f=w"},
+                                        {"ZADD k 1 v", "ZADD k NX 2 v", "v=2"},
+                                        {"JSON.SET k $ 1", "JSON.SET k $ 2 NX", "2"}};
+  TestSites sites(2);
+  for (const ExpiryStory& story : kReplacing)
+    for (const Bytes parks : {"b! | ", ""}) {
+      SCOPED_TRACE(fmt::format("{} | {}{}", story.shared, parks, story.steps));
+      for (TestSite& site : sites) site.start();
+      play(sites, fmt::format("a {}; PEXPIRE k 100", story.shared));
+      ASSERT_TRUE(sites.settle());
+      play(sites, fmt::format("a PEXPIRE k 900 | +200 | {}b {}", parks, story.steps));
+      ASSERT_TRUE(sites.settle() && sites.agree());
+      EXPECT_EQ(value_of(sites[0], "k"), story.outcome);
+      EXPECT_GT(std::ranges::count(sites[0].conflicts, "k", &Conflict::key), 0);
+    }
 }
 
 TEST(Expiry, a_site_without_clients_has_nothing_to_say) {

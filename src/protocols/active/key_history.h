@@ -14,8 +14,7 @@
 #include <map>
 #include <set>
 
-#include "protocols/active/bit_ranges.h"
-#include "protocols/active/bloom_additions.h"
+#include "protocols/active/commuting.h"
 #include "protocols/active/document_paths.h"
 #include "protocols/active/expiry.h"
 #include "protocols/active/list_history.h"

@@ -1,5 +1,6 @@
 #include "protocols/active/lifetime_log.h"
 
+#include <ranges>
 #include <set>
 
 #include "base/number.h"
@@ -81,10 +82,10 @@ Command deletion_in(const Call& call) {
   if (!deletes) return {};
   if (!name.starts_with('h')) return {"DEL", call.arg(1)};
   Command words{"HDEL", call.arg(1)};
-  const std::size_t count = find_word(call, "fields") + 1;
-  const auto fields =
-      call.words.subspan(count + 1, static_cast<std::size_t>(*parse_int(call.arg(count))));
-  words.insert(words.end(), fields.begin(), fields.end());
+  const std::size_t first = std::min(find_word(call, "fields") + 2, call.size() - 1);
+  for (const Bytes field : call.words.subspan(first) |
+                               std::views::take(parse_unsigned(call.arg(first - 1)).value_or(1)))
+    words.push_back(field);
   return words;
 }
 

@@ -11,7 +11,8 @@ namespace banyan::active {
 namespace {
 
 bool is_plain_set(const Write& write) {
-  return write.name == short_name("set") && !write.note && write.words.size() >= 3;
+  return write.name == short_name("set") && !write.note &&
+         (write.words.size() == 3 || (write.words.size() == 5 && parse_int(write.words[4])));
 }
 
 // Estimates the cost of applying a history. A list or stream can be changed only at its ends, so

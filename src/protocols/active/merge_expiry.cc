@@ -16,7 +16,10 @@ Merge::Handling Merge::take_local(const Write& write, const Run& run) {
 // this site still has under that name has expired.
 Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling otherwise) {
   const Beginning marked = ended_by(write);
-  const bool is_nx = write.name == short_name("setnx") || write.name == short_name("msetnx");
+  const bool is_nx =
+      write.name == short_name("setnx") || write.name == short_name("msetnx") ||
+      (write.name == short_name("set") && write.words.size() > 3 &&
+       std::ranges::count(std::span(write.words).subspan(3), short_name("nx"), short_name) > 0);
   if (run.out == nullptr || (marked == Beginning::none && !is_nx)) return otherwise;
   Block& out = *run.out;
   const Write::Keys keys = write.keys();

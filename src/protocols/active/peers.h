@@ -67,11 +67,8 @@ struct Plan {
   Slots refused{};
   Slots untraced{};  // those of `copy` in which it has such data (untraced_key.h)
 };
-// If each of two sites lacks writes that the other has trimmed, exactly one of them copies. Where
-// possible, it is the site that was disconnected, because the sites that have its writes must copy
-// too. If they only cannot merge, the one with the later name copies, so that all come to agree
-// with the first. A site that lacks confirmed writes always copies one that does not, however much
-// it has written and whoever follows it, because its data may be those of an old backup.
+// See "Full copies" in the page of the protocol. If the sites only cannot merge, the one with the
+// later name copies, so that all come to agree with the first.
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name);
 
 class Peers {

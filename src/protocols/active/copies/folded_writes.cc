@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "base/number.h"
-#include "resp/expiry_note.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -41,13 +40,6 @@ std::string sum_command(const Write& first, long double sum) {
   return command;
 }
 
-bool ends_key(const ReplayedKey::Step& step, Bytes command) {
-  if (step.word == 0 || !command.contains(resp::kExpiryNotePrefix)) return false;
-  Writes writes(command, 0, 0);
-  const Edit edit = read_edit(*writes.next(), step.word);
-  return edit.removes_key() && edit.expired_at;
-}
-
 }  // namespace
 
 Popped popped_by(const Write& write) {
@@ -70,17 +62,17 @@ bool FoldedWrites::add(const Step& step, const Write& write, const Edit& edit, b
   // If they have renewed the key, the writes before its expiry count too (renewed_key.h).
   // Otherwise only the first lifetime matters, which they may have renewed without a trace.
   if (edit.removes_key() && edit.expired_at) {
-    const auto ends = [](const Kept& each) { return ends_key(each.step, each.command); };
+    const auto ends = [](const Kept& each) { return each.role == Role::expiry; };
     auto last =
         has_rivals_ ? kept_.rend() : std::ranges::find_if(kept_.rbegin(), kept_.rend(), ends);
-    if (last == kept_.rend()) return keep_closed(step), step.dot >= combined_;
+    if (last == kept_.rend()) return keep_closed(step, Role::expiry), step.dot >= combined_;
     if (std::next(last) != kept_.rend() && ends(*std::next(last))) ++last;
     std::list<Kept> first;
     first.splice(first.end(), kept_, kept_.begin(), last.base());
-    const bool is_removed = remove_key(step);
+    const bool is_removed = remove_key(step, Role::expiry);
     return kept_.splice(kept_.begin(), first), is_removed;
   }
-  if (edit.removes_key()) return remove_key(step);
+  if (edit.removes_key()) return remove_key(step, Role::other);
   // The puts of several writers must keep their order.
   if (std::exchange(writer_, step.origin.writer) != step.origin.writer && !kept_.empty())
     joins_puts_ = false;
@@ -141,8 +133,8 @@ FoldedWrites::Place FoldedWrites::keep(const Step& step, Role role) {
 }
 
 // Neither this write nor the earlier ones are changed by any that follow.
-void FoldedWrites::keep_closed(const Step& step) {
-  keep(step);
+void FoldedWrites::keep_closed(const Step& step, Role role) {
+  keep(step, role);
   open_.reset();
   closed_ = std::max(closed_, step.dot);
 }
@@ -170,14 +162,14 @@ FoldedWrites::Open& FoldedWrites::open() {
 
 // ---- The whole key.
 
-bool FoldedWrites::remove_key(const Step& step) {
+bool FoldedWrites::remove_key(const Step& step, Role role) {
   if (step.dot < combined_) return false;
   removed_ = step.dot;
   deadlines_.clear();
   folds_.clear();
   std::erase_if(kept_, [&](const Kept& each) { return each.step.dot <= step.dot; });
   for (const Kept& later : kept_) closed_ = std::max(closed_, later.step.dot);
-  keep_closed(step);
+  keep_closed(step, role);
   return true;
 }
 

@@ -13,7 +13,7 @@
 #include <list>
 #include <unordered_map>
 
-#include "protocols/active/copies/replayed_key.h"
+#include "protocols/active/copies/key_replay.h"
 
 namespace banyan::active {
 
@@ -34,7 +34,7 @@ class FoldedWrites {
   void pass_to(Bytes name, ReplayedKey& key);
 
  private:
-  enum class Role : std::uint8_t { other, removal, sum, field_deadline };
+  enum class Role : std::uint8_t { other, expiry, removal, sum, field_deadline };
   struct Kept {
     Step step;
     std::string command;
@@ -73,13 +73,13 @@ class FoldedWrites {
   };
 
   Place keep(const Step& step, Role role = Role::other);
-  void keep_closed(const Step& step);
+  void keep_closed(const Step& step, Role role = Role::other);
   void drop(Place place);
   void release(Place place);
   void combine(const Step& first, const Step& last);
   Open& open();
 
-  bool remove_key(const Step& step);
+  bool remove_key(const Step& step, Role role);
   void set_deadline(const Step& step, UnixMs deadline);
   bool change_string(const Step& step, const Write& write, const Edit& edit);
   bool change_cells(const Step& step, const Edit& edit);

@@ -262,7 +262,7 @@ class KeyReplay {
     // A site that had forgotten this one has deleted expired keys without waiting for renewals.
     if (entry() == nullptr)
       return !key_.exists || (key_.untraced_until < step.dot.time &&
-                              std::ranges::none_of(key_.theirs, is_expiry_of_key));
+                              (key_.theirs.empty() || !is_expiry_of_key(key_.theirs.back())));
     const UnixMs ours = *parsed.edit.deadline;
     if (their_deadline_ && !removal_ && ours != kNoExpiry &&
         (their_deadline_ == kNoExpiry || their_deadline_ > ours)) {

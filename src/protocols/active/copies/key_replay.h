@@ -1,15 +1,50 @@
-// How the writes to one key run again on the value that was copied from another site (replay.h).
+// What a replay (replay.h) knows of one key, and how its writes run again on the copied value. If a
+// write fails, or may overwrite a change that it had not seen, the value in question is set aside.
 //
-// The rule     The writes run in the order of their times. As in a merge, a removal spares the
-//              additions that are known to be concurrent, the later of two values wins, and a pop
-//              removes the element that its client received. If a write fails, or may overwrite a
-//              change that it had not seen, the value in question is set aside.
-// Threads      The caller is alone on the node.
+// Threads   The caller is alone on the node. The values hold views of the journals.
 #pragma once
 
-#include "protocols/active/copies/replayed_key.h"
+#include "protocols/active/data.h"
+#include "protocols/active/traces.h"
 
 namespace banyan::active {
+
+struct ReplayedKey {
+  struct Step {
+    Dot dot, origin;
+    Bytes command;
+    std::size_t word;  // the index of the key; 0 for a flush
+    Bytes site;
+    bool is_ours;
+  };
+  std::string value;  // ours, as whole_commands()
+  bool exists = false;
+  UnixMs deadline = kNoExpiry;
+  Time our_time = 0, their_time = 0;   // of the last writes that the other side lacked; 0 if none
+  bool is_whole = false;               // the key is written as a whole
+  bool is_revived = false;             // our value is not the sum of our writes (expiry.h)
+  std::vector<Step> ours{}, theirs{};  // those of these writes that are still in the journals
+  bool has_trimmed_rival = false;      // some of theirs are not
+  Time untraced_until = 0;             // until then they may have changed the key without a trace
+  bool is_foreign = false;             // and we have never had any of their data
+  std::function<Traces::Times(Bytes cell)> their_times{};
+  // One of our removals or deadlines is concurrent with another write that we have merged.
+  bool has_concurrent_limit = false;
+  // If `ours` were folded (folded_writes.h): the writes that were combined, and the last write that
+  // left our key empty.
+  bool is_folded = false;
+  std::vector<Fold> folds{};
+  Dot emptied{};
+
+  bool is_contested() const { return their_time != 0 || untraced_until != 0 || !theirs.empty(); }
+};
+
+// The elements that a write has removed from a list or replaced, if its Note::list names them.
+struct Popped {
+  std::vector<std::uint64_t> hashes{};
+  bool is_at_tail = false;
+};
+Popped popped_by(const Write& write);
 
 // The commands of a replay, both as the writes that other sites merge and as their outcome here.
 struct Replayed {

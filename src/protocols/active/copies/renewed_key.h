@@ -4,7 +4,7 @@
 // Threads   The caller is alone on the node. `entry` is always their value of the key.
 #pragma once
 
-#include "protocols/active/copies/replayed_key.h"
+#include "protocols/active/copies/key_replay.h"
 
 namespace banyan::active {
 

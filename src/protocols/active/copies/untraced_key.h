@@ -2,10 +2,6 @@
 // if the site began with keys and no state, as after the restore of a backup, or if it has put
 // writes to rest while it had forgotten the other site.
 //
-// Always keeping the keys of both sites would let a backup bring deleted keys back. Always taking
-// the data of one site would drop the new keys of a site that was only forgotten. Sites record the
-// writes that all have confirmed in order to tell these cases apart.
-//
 // Vocabulary   Our data are *outdated* if we lack confirmed writes (site.h) and they do not.
 // The rule     Their value wins, and our writes that are still in the journal run again on it. Our
 //              value is set aside unless the result is the same. Only if our data are not outdated,

@@ -1,7 +1,8 @@
 // Filters and JSON documents. Such a value is one cell, and is repaired with its DUMP.
 #include "commands/keys/dump_codec.h"
 #include "data/values/opaque_body.h"
-#include "protocols/active/lifetime_marks.h"
+#include "protocols/active/commuting.h"
+#include "protocols/active/expiry.h"
 #include "protocols/active/types/forms.h"
 
 namespace banyan::active {
@@ -26,7 +27,7 @@ std::string repair_dump(const store::Entry& entry, Bytes) {
 }
 
 // Only the new items are logged, because other sites expect that each item was new here
-// (bloom_additions.h).
+// (commuting.h).
 Result<> add_items(Call& call, const Rules&) {
   const store::Entry* const entry = call.db.peek(call.key());
   if (entry == nullptr || entry->type() != values::Type::bloom_filter) return run_handler(call);
@@ -109,5 +110,28 @@ constexpr TypeRules kDocumentRules{.type = Type::document,
                                    .commands = kDocumentCommands,
                                    .repair = repair_dump,
                                    .special_put = put_document};
+
+static const sketches::BloomFilter* find_bloom(const Write& write, Data& data) {
+  const store::Entry* const entry = data.find(write.database, write.words[1]);
+  return entry != nullptr && entry->type() == values::Type::bloom_filter
+             ? &values::BloomBody::of(entry->body())
+             : nullptr;
+}
+
+void BloomAdditions::take(const Write& write) {
+  for (const Bytes item : std::span(write.words).subspan(2)) ++counts_[item];
+}
+
+bool BloomAdditions::run(const Write& write, Block& out) const {
+  const sketches::BloomFilter* filter = find_bloom(write, out.data());
+  std::uint64_t expected = filter != nullptr ? filter->items() : 0;
+  // An item that two sites have added is counted once, whichever write comes first.
+  for (const Bytes item : std::span(write.words).subspan(2))
+    if (filter == nullptr || counts_.at(item) == 1 || !filter->contains(item)) ++expected;
+  if (!out.run(write.database, write.words)) return false;
+  filter = find_bloom(write, out.data());
+  return filter != nullptr && filter->items() == expected &&
+         (filter->layers().size() == 1 || filter->layers().back().figures.items > counts_.size());
+}
 
 }  // namespace banyan::active
