@@ -71,9 +71,9 @@ void ExpiryHorizon::apply() {
                        known = known_to_absent_](const commands::Context& of, unsigned database,
                                                  Bytes key, bool is_field) {
     // Data that the absent sites never had need not be kept, but must end everywhere.
-    const auto begins = [](const active::Edit& edit) { return edit.begins_key; };
     if (&of == main && known &&
-        is_own_last(data.site(), database, key, begins, *known, is_field ? 8 : 1024))
+        site_of_last(data.site().journal(), database, key, &active::Edit::begins_key, *known,
+                     is_field ? 8 : 1024) == data.site().name())
       return false;
     return *parks = true;
   };

@@ -1,9 +1,6 @@
 // ExpiryHorizon: decides which expired data the primary of an active site deletes, and which it
-// only hides.
+// only hides. See "Expiry" in docs/internals/protocols/active-sites.md.
 //
-// The rule     Data are deleted when no renewal can arrive any more, because this site has all
-//              writes that the others made before the deadline. A site that is away is not waited
-//              for, provided that all sites are known to support parking (protocols/active/expiry.h).
 // Threads      The main worker's thread, inside the gate.
 #pragma once
 
@@ -20,8 +17,7 @@ class ExpiryHorizon {
   void advance(std::list<SitePeer>& peers, bool is_catching_up);
   // Call this before a merge, unless all sites are known to understand revivals.
   void note_protocols(const std::list<SitePeer>& peers);
-  // No renewal can arrive for data with an earlier deadline. It is 0 until this node has met all
-  // sites.
+  // No renewal can arrive for an earlier deadline. It is 0 until this node has met all sites.
   UnixMs certain() const { return certain_; }
   UnixMs of_deletions() const { return of_deletions_; }
   // Returns true if data may have been deleted that another site has renewed.

@@ -1,9 +1,6 @@
 // Edit: the effect of a write on one key, in a form that sites can merge.
+// See "Merging" in docs/internals/protocols/active-sites.md. A *deadline* is an expiry time.
 //
-// Vocabulary   A *cell* is the unit of merging: a string, a field of a hash, a member of a set, a
-//              sorted set or a vector set, or an entry of a stream. A *put* gives a cell a value. A
-//              *change* computes the cell's new value from its old one. A *deadline* is an expiry
-//              time.
 // Threads      None; values, and views of the write.
 #pragma once
 

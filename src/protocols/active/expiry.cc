@@ -18,17 +18,6 @@ static_assert(kRevivalPrefix[kNotePrefix.size()] == static_cast<char>(Note::whol
 
 bool is_small(char letter) { return letter >= 'a' && letter <= 'z'; }
 
-std::string deadline_command(const Lifetime& of, UnixMs deadline) {
-  const std::string at = std::to_string(deadline);
-  Command words = deadline == kNoExpiry
-                      ? Command{of.field ? "HPERSIST" : "PERSIST", of.key}
-                      : Command{of.field ? "HPEXPIREAT" : "PEXPIREAT", of.key, at};
-  if (of.field) words.insert(words.end(), {"FIELDS", "1", *of.field});
-  std::string command;
-  resp::append_command(command, words);
-  return command;
-}
-
 }  // namespace
 
 Lifetime Lifetime::of(const Edit& expiry) {
@@ -45,6 +34,16 @@ std::optional<UnixMs> Lifetime::deadline_in(const store::Entry* entry) const {
   return found ? std::optional(found->expiry) : std::nullopt;
 }
 
+std::string Lifetime::deadline_command(UnixMs deadline) const {
+  const std::string at = std::to_string(deadline);
+  Command words = deadline == kNoExpiry ? Command{field ? "HPERSIST" : "PERSIST", key}
+                                        : Command{field ? "HPEXPIREAT" : "PEXPIREAT", key, at};
+  if (field) words.insert(words.end(), {"FIELDS", "1", *field});
+  std::string command;
+  resp::append_command(command, words);
+  return command;
+}
+
 std::string Lifetime::value_in(const store::Entry& entry) const {
   std::string commands;
   if (!field) return append_as_cells(commands, entry), commands;
@@ -52,16 +51,7 @@ std::string Lifetime::value_in(const store::Entry& entry) const {
   const auto found = values::HashView(entry.body()).find(*field, room);
   if (!found) return commands;
   resp::append_command(commands, {"HSET", key, *field, found->value});
-  return commands += deadline_command(*this, found->expiry);
-}
-
-std::string Lifetime::expiry_note(const store::Entry& entry, Expiry kind) const {
-  constexpr std::size_t kParkedBytesMax = 32 * 1024 * 1024, kSamples = 5;
-  std::string note(resp::kExpiryNotePrefix);
-  if (kind != Expiry::final) note += std::to_string(deadline_in(&entry).value_or(kNoExpiry));
-  if (kind != Expiry::parking || (!field && entry.memory_bytes(kSamples) > kParkedBytesMax))
-    return note;
-  return (note += kParkedMark) += value_in(entry);
+  return commands += deadline_command(found->expiry);
 }
 
 std::string Lifetime::expiry_command(UnixMs deadline) const {
@@ -72,7 +62,7 @@ std::string Lifetime::expiry_command(UnixMs deadline) const {
 
 std::string Lifetime::revival_command(const store::Entry& entry, const Dot& expiry) const {
   return resp::encode_command({"PING", Revival{expiry, value_in(entry)}.note()}) +
-         deadline_command(*this, deadline_in(&entry).value_or(kNoExpiry));
+         deadline_command(deadline_in(&entry).value_or(kNoExpiry));
 }
 
 std::string marked_name(Bytes name, Beginning beginning) {

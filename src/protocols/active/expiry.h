@@ -11,8 +11,6 @@
 
 namespace banyan::active {
 
-enum class Expiry : std::uint8_t { final, parking, shared };
-
 // A key, or one field of it.
 struct Lifetime {
   Bytes key;
@@ -22,12 +20,10 @@ struct Lifetime {
   static Lifetime of(const Edit& expiry);
   // `entry` is the entry of the key. Returns nullopt if the key or field is missing.
   std::optional<UnixMs> deadline_in(const store::Entry* entry) const;
+  std::string deadline_command(UnixMs deadline) const;
   std::string expiry_command(UnixMs deadline) const;  // a shared one
-  // The following require that the key or field exists. This one returns the commands that create
-  // it.
+  // These require that the key or field exists. The first returns the commands that create it.
   std::string value_in(const store::Entry& entry) const;
-  // The expiry is shared if the value is too large to be parked.
-  std::string expiry_note(const store::Entry& entry, Expiry kind) const;
   std::string revival_command(const store::Entry& entry, const Dot& expiry) const;
 };
 

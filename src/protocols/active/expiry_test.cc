@@ -234,6 +234,15 @@ TEST(Expiry, a_conditional_write_that_replaces_renewed_data_is_listed) {
     }
 }
 
+TEST(Expiry, a_final_expiry_ends_the_key_in_a_site_whose_clock_is_set_back) {
+  TestSites sites(2);
+  play(sites, "a SET k v PX 100 | b<a | +200 | a<b | b<a | b!");
+  sites[0].clock() -= 150;
+  play(sites, "a PERSIST k");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(value_of(sites[0], "k"), "");
+}
+
 TEST(Expiry, a_site_without_clients_has_nothing_to_say) {
   TestSites sites(2);
   play(sites, "a HSET k f 1 g 2; PEXPIRE k 100 | b<a | a PEXPIRE k 900 | +200 | b! | b<a");

@@ -12,6 +12,18 @@ std::vector<Edit> edits_of(const Write& write, Bytes key) {
   return edits;
 }
 
+std::optional<Bytes> site_of_last(const Journal& journal, unsigned database, Bytes key,
+                                  const std::function<bool(const Edit&)>& is_such,
+                                  const Progress& known, int writes_max) {
+  for (Journal::Ref ref = journal.last_of(database, key); writes_max-- > 0 && journal.is_kept(ref);
+       ref = journal.before(ref))
+    if (const Section section = journal.at(journal.number_of(ref));
+        !section.is_in(known) &&
+        std::ranges::any_of(edits_of(*journal.writes_from(ref, database).next(), key), is_such))
+      return section.site;
+  return std::nullopt;
+}
+
 Author author_of(const Section& section, const Write& write, Bytes key) {
   const Seen* const had = section.had->is_one_span_of_all() ? &section.had->spans()[0].seen
                                                             : section.had->at(store::slot_of(key));

@@ -19,6 +19,10 @@ using Lists = std::map<KeyName, ListHistory>;
 
 // Returns the edits that a write makes to a key. There may be several, as in MSET a 1 a 2.
 std::vector<Edit> edits_of(const Write& write, Bytes key);
+// Returns the site of the last such write to the key that `known` lacks, among those in the index.
+std::optional<Bytes> site_of_last(const Journal& journal, unsigned database, Bytes key,
+                                  const std::function<bool(const Edit&)>& is_such,
+                                  const Progress& known = {}, int writes_max = 1024);
 Author author_of(const Section& section, const Write& write, Bytes key);
 
 class Histories {

@@ -37,8 +37,7 @@ class KeyHistory {
   KeyHistory(unsigned database, Bytes key, Bytes site, ListHistory* list)
       : database_(database), key_(key), site_(site), list_(list) {}
 
-  // Sets the type that the key has in the keyspace. Call this before taking writes that the
-  // keyspace has already had.
+  // Call this before taking writes that the keyspace has already had.
   void set_shown_type(std::optional<Type> type) { shown_type_ = type; }
   // `is_shown` means that the write has already been applied to the keyspace.
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
@@ -46,9 +45,8 @@ class KeyHistory {
   bool is_renewed(const Edit& expiry, const Author& by, UnixMs now) const;
   // Returns true if this author has not seen a revival of the key that still stands.
   bool is_revived_behind(const Author& by) const;
-  // Call this before take(). The result is empty unless the write removes the key.
-  // It is then the command that restores the expiry time, which the site writes only if a part
-  // of the key remains.
+  // Call this before take(). If the write removes the key, the result is the command that restores
+  // the deadline, which the site writes only if a part of the key remains.
   std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
   // Returns true if show() may be postponed, so that one call covers many writes. That is allowed
   // for lists, for streams, and for a value that has to be rebuilt from many additions. Everything

@@ -65,9 +65,8 @@ bool ends_at_once(const Call& call) {
   const std::optional<std::int64_t> time =
       word < call.size() ? parse_int(call.arg(word)) : std::nullopt;
   if (!time || unit == "fields") return false;
-  return *time <= (!unit.ends_with("at")
-                       ? 0
-                       : call.now() / (unit.contains("pex") || unit == "pxat" ? 1 : 1000));
+  const UnixMs unit_ms = unit.contains("pex") || unit == "pxat" ? 1 : 1000;
+  return *time <= (unit.ends_with("at") ? call.now() / unit_ms : 0);
 }
 
 // Returns what the command deletes if it exists, or nothing if that depends on its value.
@@ -127,11 +126,11 @@ void mark_beginning(Call& call, Beginning beginning) {
 LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
   const bool writes = has(spec.flags, commands::Flag::write);
   const bool sets = is_among(spec.name, " getset mset msetex msetnx psetex set setex setnx ");
+  const bool adds = has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove";
   return {
       .writes = writes,
       .sets_string = sets,
-      .may_create =
-          writes && !sets && (has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove"),
+      .may_create = writes && adds && !sets,
       .may_delete = is_among(
           spec.name,
           " del delex expire expireat getdel getex hdel hexpire hexpireat hgetdel hgetex hpexpire"
@@ -216,15 +215,19 @@ void LifetimeLog::before_expiry(commands::Context& context, unsigned database,
   const UnixMs deadline =
       is_emptied ? context.now - 1 : lifetime.deadline_in(&entry).value_or(kNoExpiry);
   const bool is_final = deadline < horizon.final_before;
-  const bool is_local =
-      !is_in_write && (is_final || (horizon.parks && horizon.parks(context, database, entry.key(),
-                                                                   field || is_emptied)));
-  const Expiry kind = !is_local ? Expiry::shared : is_final ? Expiry::final : Expiry::parking;
-  if (kind != Expiry::shared || (!is_final && !is_emptied))
-    return context.effects.before({"PING", lifetime.expiry_note(entry, kind)});
+  constexpr std::size_t kParkedBytesMax = 32 * 1024 * 1024, kSamples = 5;
+  const auto note = [&](Bytes content) {
+    context.effects.before({"PING", note_text(Note::below, content)});
+  };
+  const std::string named = std::to_string(lifetime.deadline_in(&entry).value_or(kNoExpiry));
+  if (!is_in_write && is_final) return note("");
+  if (!is_in_write && horizon.parks && (field || entry.memory_bytes(kSamples) <= kParkedBytesMax) &&
+      horizon.parks(context, database, entry.key(), field || is_emptied))
+    return note(named + std::string(kParkedMark) + lifetime.value_in(entry));
+  if (!is_final && !is_emptied) note(named);
   // The deletion of the empty hash would also remove the fields that are parked.
   if (!is_emptied || !horizon.has_parked()) return;
-  context.effects.before({"PING", note_text(Note::below, std::to_string(context.now))});
+  note(std::to_string(context.now));
   context.effects.before({resp::by_server("DEL"), entry.key()});
 }
 

@@ -1,8 +1,6 @@
 // LifetimeLog: what a site logs where the lifetime of a key or field begins or ends (expiry.h).
+// The rules are under "Expiry" in docs/internals/protocols/active-sites.md.
 //
-// The rule     A write that creates a key or field is marked (expiry.h). What a client
-//              finds missing may be alive in another site. A deletion is then logged even if it
-//              finds nothing, and any other write except a plain SET follows a shared expiry.
 // Threads      Any worker may run commands. To change `horizon`, it must be alone on the node.
 #pragma once
 

@@ -35,8 +35,7 @@ std::size_t bytes_to_show(const store::Entry& entry, std::size_t writes) {
 // creates the key without one.
 std::string deadline_command(Bytes key, const store::Entry* entry) {
   if (entry == nullptr) return resp::encode_command({resp::kDeletionOfEmptied, key});
-  if (!entry->has_expiry()) return resp::encode_command({"PERSIST", key});
-  return resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())});
+  return Lifetime{key}.deadline_command(entry->expiry());
 }
 
 // Returns false if the write must not be logged as it is. Until a repair arrives, a document may
@@ -61,13 +60,14 @@ bool run_unchanged(const Write& write, Bytes site, Block& out) {
 
 // ---- Sections.
 
-Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy) {
+Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer,
+                              bool may_revive) {
   const Section section = journal_.last();
   const Journal::Window window = journal_.window(had);
   Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
   if (out != nullptr) run.cover = section.cover();
-  run.may_answer = may_answer && out != nullptr && !run.cover;
+  run.may_answer = may_answer && !run.cover;
   run.may_revive = may_revive && run.may_answer;
   const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
                           !journal_.parkings().empty() || !section.had->is_one_span_of_all() ||
@@ -287,10 +287,7 @@ void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   histories_.at(name).show(out, found);
   // A replica does not run this step, but must write these repairs if it is promoted.
   const auto log_repair = [&](const MergeState::Repair& repair) {
-    if (!repairs_.insert(repair).second) return;
-    Packer packed;
-    repair.pack(packed);
-    out.note(name.first, Note::due, packed.bytes);
+    if (repairs_.insert(repair).second) out.note(name.first, Note::due, pack_all(repair));
   };
   for (const std::string& cell : found.repairs) log_repair({name, cell});
   if (found.repairs_deadline) log_repair({name, std::nullopt});
@@ -356,7 +353,6 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
 
 void Merge::after_trim(const Progress& trimmed) {
   repairs_.clear();  // the primary wrote them before it trimmed
-  parked_.after_trim();
   may_read_ahead_ = histories_.after_trim(trimmed) && may_read_ahead_;
 }
 
@@ -369,10 +365,7 @@ void Merge::replace(const Slots& slots, MergeState state) {
 }
 
 void MergeState::Repair::pack(Packer& out) const {
-  out.number(key.first + 1);
-  out.text(key.second);
-  out.number(cell ? 1 : 0);
-  out.text(cell.value_or(""));
+  out.add(key.first + 1, key.second, cell.has_value(), cell.value_or(""));
 }
 
 std::optional<MergeState::Repair> MergeState::Repair::unpack(Unpacker& in) {
@@ -388,12 +381,8 @@ void Merge::pack(Packer& out, const Slots& slots) const {
   const auto is_wanted = [&](const KeyName& name) {
     return slots.at(store::slot_of(name.second)) != nullptr;
   };
-  for (const auto& [name, list] : histories_.lists()) {
-    if (!is_wanted(name)) continue;
-    out.number(name.first + 1);
-    out.text(name.second);
-    list.pack(out);
-  }
+  for (const auto& [name, list] : histories_.lists())
+    if (is_wanted(name)) out.add(name.first + 1, name.second, list);
   out.number(0);
   for (const MergeState::Repair& repair : repairs_)
     if (is_wanted(repair.key)) repair.pack(out);

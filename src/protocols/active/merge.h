@@ -33,8 +33,7 @@ class Merge {
   // Commands that this site must log as its own writes before it merges any more.
   using Answers = std::vector<std::pair<unsigned, std::string>>;
   struct Taken {
-    // Nothing was merged, because a part of a long history had to be read first, or the answers
-    // must be logged first.
+    // Nothing was merged, because a part of a long history or the answers must come first.
     bool is_busy = false;
     // The whole section ran unchanged, and nothing was added to `out`.
     bool is_verbatim = true;
@@ -42,11 +41,11 @@ class Merge {
     // If there are answers, the section was truncated after the write that needs them.
     Answers answers{};
   };
-  // Whether answers run before further merges, and whether they may include revivals (expiry.h).
-  bool may_answer = false, may_revive = false;
   // Merges the last section of the journal. `had` is what this site had before that section, in all
-  // its slots. If `out` is null, as on a replica, no commands are run.
-  Taken take_last(const Progress& had, Block* out, bool may_be_busy);
+  // its slots. If `out` is null, as on a replica, no commands are run. `may_answer` says that
+  // answers run before further merges, and `may_revive` that they may be revivals (expiry.h).
+  Taken take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer = false,
+                  bool may_revive = false);
   ParkedData& parked() { return parked_; }
   // Applies to the keyspace the outcomes that were postponed until more writes had arrived.
   void finish(Block& out, Answers& answers);
@@ -94,7 +93,7 @@ class Merge {
   // merge_expiry.cc
   std::string expiries_before(const Write& write, const Run& run) const;
   static bool revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run);
-  Handling take_local(const Write& write, const Run& run);
+  Handling take_local(const Write& write, Run& run);
   static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
 
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);

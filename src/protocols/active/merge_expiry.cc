@@ -5,11 +5,27 @@
 namespace banyan::active {
 
 // A local expiry is run only where that changes nothing, so that its section may stay unchanged.
-Merge::Handling Merge::take_local(const Write& write, const Run& run) {
+// The data of a final one can be alive here only if a clock has been set back. They then end too.
+Merge::Handling Merge::take_local(const Write& write, Run& run) {
   if (write.keys().first == 0) return Handling::done;
   if (write.is_parking()) (void)journal_.add(write, write.words[1]);
-  const bool exists = run.out == nullptr || run.out->data().find(write.database, write.words[1]);
-  return exists ? Handling::done : Handling::as_it_is;
+  if (run.out == nullptr) return Handling::done;
+  const store::Entry* const entry = run.out->data().find(write.database, write.words[1]);
+  if (entry == nullptr) return Handling::as_it_is;
+  const Edit edit = read_edit(write, 1);
+  if (!write.is_final() || !edit.is_expiry || !run.may_answer) return Handling::done;
+  const Lifetime ended = Lifetime::of(edit);
+  if (has_passed(ended.deadline_in(entry).value_or(0), run.out->data().now()))
+    return Handling::done;
+  const auto is_new = [&](const Edit& each) {
+    return each.begins_key || each.removes_key() || each.is_revival ||
+           (each.begins_cells &&
+            std::ranges::count(each.cells, ended.field, &Edit::Cell::name) > 0);
+  };
+  if (!run.lacks ||
+      !site_of_last(journal_, write.database, edit.key, is_new, *run.section.had, INT32_MAX))
+    run.taken.answers.emplace_back(write.database, ended.expiry_command(0));
+  return Handling::done;
 }
 
 // The author of this write has seen all others. If it has found its key or field missing, then what
@@ -47,11 +63,10 @@ std::string Merge::expiries_before(const Write& write, const Run& run) const {
   const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
   if (!run.may_answer || !run.lacks || word == 0) return "";
   const store::Entry* const entry = run.out->data().find(write.database, write.words[word]);
-  const bool is_hash = entry != nullptr && type_of(*entry) == Type::hash;
-  if (entry == nullptr ||
-      (!entry->has_expiry() &&
-       (!is_hash || values::HashView(entry->body()).soonest_expiry() == kNoExpiry)))
-    return "";
+  if (entry == nullptr) return "";
+  const bool has_fields = type_of(*entry) == Type::hash &&
+                          values::HashView(entry->body()).soonest_expiry() != kNoExpiry;
+  if (!entry->has_expiry() && !has_fields) return "";
   const Edit edit = read_edit(write, word);
   // The author's clock may be slightly ahead.
   const UnixMs now = std::max(run.out->data().now(), edit.expired_at.value_or(0) + 1);
@@ -62,16 +77,15 @@ std::string Merge::expiries_before(const Write& write, const Run& run) const {
       expiries += lifetime.expiry_command(deadline);
   };
   if (edit.begins_key || (edit.is_expiry && edit.removes_key())) expire({edit.key});
-  if (is_hash && expiries.empty() && edit.type == Type::hash &&
-      (edit.begins_cells || edit.is_expiry))
+  if (expiries.empty() && edit.type == Type::hash && (edit.begins_cells || edit.is_expiry))
     for (const Edit::Cell& cell : edit.cells) expire({edit.key, cell.name});
   const Author by = author_of(run.section, write, edit.key);
   if (expiries.empty() || by.had == nullptr ||
       waiting_.contains({write.database, std::string(edit.key)}))
     return "";
   const Journal::Ref last = journal_.last_of(write.database, edit.key);
-  return journal_.unseen_by(write, by, last, run.window.unseen) == Journal::Unseen::none ? ""
-                                                                                         : expiries;
+  const Journal::Unseen unseen = journal_.unseen_by(write, by, last, run.window.unseen);
+  return unseen == Journal::Unseen::none ? "" : expiries;
 }
 
 // If the write is an expiry of renewed data, this adds a revival to the answers and returns true.

@@ -16,19 +16,16 @@ UnixMs deadline_of(const Write& parking) {
 
 // A merge without a section marks the commands that follow as an outcome, so they are no writes.
 void add_outcome(Block& outcome, Block& out) {
-  if (outcome.empty()) return;
-  out.note(0, Note::merged, {});
+  if (!outcome.empty()) out.note(0, Note::merged, {});
   out.add(outcome);
 }
 
 }  // namespace
 
-bool ParkedData::is_indexed() { return journal_.index(journal_.end(), kBytesAtOnce); }
-
 // Data that are at rest need not be put back for a write that removes them.
 bool ParkedData::restore_for(const Section& section, Block& out) {
-  if (journal_.parkings().empty()) return true;
-  if (!is_indexed()) return false;
+  if (journal_.parkings().empty()) return read_until_.clear(), true;
+  if (!journal_.index(journal_.end(), kBytesAtOnce)) return false;
   const auto known = passed.find(section.site);
   const UnixMs from = known != passed.end() ? known->second : 0;
   Block outcome(out.data());
@@ -50,7 +47,7 @@ bool ParkedData::restore_early(const Progress& stable, UnixMs final_before, Data
   for (std::size_t bytes = 0; bytes < kBytesAtOnce; ++checked_until_) {
     const auto next = std::ranges::lower_bound(numbers, checked_until_);
     if (next == numbers.end() || !journal_.at(*next).is_in(stable)) return false;
-    if (!is_indexed()) break;
+    if (!journal_.index(journal_.end(), kBytesAtOnce)) break;
     const Section section = journal_.at(checked_until_ = *next);
     std::set<KeyName> names;
     Writes writes(section);
@@ -109,10 +106,6 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Unix
       out.run_all(database, parking.note->content.substr(parking.note->content.find('=') + 1));
   // A hash that has lost its last field has no value, so it gets its deadline after the fields.
   if (is_of_key) out.set_deadline(database, key, deadline_of(found.begin()->second));
-}
-
-void ParkedData::after_trim() {
-  if (journal_.parkings().empty()) read_until_.clear();
 }
 
 }  // namespace banyan::active

@@ -20,22 +20,18 @@ class ParkedData {
   // Call this before the section is merged. Returns false if it must be called again, because it
   // has only built a part of the index.
   bool restore_for(const Section& section, Block& out);
-  // A site whose clock is ahead parks data that the others can still renew after they have seen the
-  // expiry. This restores some of them before they are trimmed, and returns true if more may be
-  // left.
+  // Restores data whose expiry is about to be trimmed, although a site whose clock is behind can
+  // still renew them. Returns true if more may be left.
   bool restore_early(const Progress& stable, UnixMs final_before, Data& data);
   void restore_apart(const KeyName& name, Data& data);  // in a transaction of its own
   // For use within a merge, of which the write at `end` is the next.
   void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX, UnixMs from = 0);
-  void after_trim();
 
   // For each other site, the time before which it cannot renew anything. Its writes leave fields
   // with earlier deadlines parked, or a busy hash would be restored again and again.
   std::map<std::string, UnixMs, std::less<>> passed;
 
  private:
-  bool is_indexed();
-
   const std::string site_;
   Journal& journal_;
   std::map<KeyName, Journal::Ref> read_until_;  // the last expiry that was dealt with

@@ -1,10 +1,8 @@
 // Renewals: decides whether another site has renewed, in time, the key or field that an expiry
 // removes (expiry.h).
 //
-// The rule     A new deadline renews what its author held under that name. If two sites have each
-//              created the key, neither renews the other's data, however long its own lifetime is.
-//              An expiry is therefore premature if its author had not seen a later deadline, but
-//              had seen the beginning of the data that got this deadline.
+// The rule     A deadline renews only what its author held. An expiry is thus premature if its
+//              author had seen the beginning of some data, but not their later deadline.
 // Invariants   Only the decision to write a revival depends on this class. Sites converge even if
 //              they decide differently.
 // Threads      None.

@@ -185,19 +185,6 @@ void Site::read_own_slots(Unpacker in) {
   for (Progress* const progress : {&has_, &trimmed_, &rested_}) progress->add(added);
 }
 
-bool is_own_last(const Site& site, unsigned database, Bytes key, bool (*has)(const Edit&),
-                 const Progress& known, int writes_max) {
-  const Journal& journal = site.journal();
-  for (Journal::Ref ref = journal.last_of(database, key); writes_max-- > 0 && journal.is_kept(ref);
-       ref = journal.before(ref)) {
-    const Section section = journal.at(journal.number_of(ref));
-    if (section.is_in(known)) break;
-    if (std::ranges::any_of(edits_of(*journal.writes_from(ref, database).next(), key), has))
-      return section.site == site.name();
-  }
-  return false;
-}
-
 // ---- Replaying the primary's merges and trims.
 
 void Site::add_last() {

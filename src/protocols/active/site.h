@@ -184,10 +184,6 @@ class Site {
   resp::RequestParser parser_;
 };
 
-// Returns true if the last write to the key that has this property is one of the site's own, which
-// `known` lacks. It searches the index for at most `writes_max` writes.
-bool is_own_last(const Site& site, unsigned database, Bytes key, bool (*has)(const Edit&),
-                 const Progress& known = {}, int writes_max = 1024);
 void write_forget(const Slots& slots, Data& data);  // discards the state of these slots
 // What a primary logs about the other sites. Site::given_up() and Site::protocols() then return it.
 void write_given_up(const std::set<std::string>& sites, Data& data);

@@ -37,7 +37,8 @@ class TestSite final : public Data {
     rules_.lifetimes().horizon.parks = [this](auto&, unsigned database, Bytes key, bool) {
       (void)site_->index_some(SIZE_MAX);
       const auto begins = [](const Edit& edit) { return edit.begins_key; };
-      return !is_own_last(*site_, database, key, begins, peers_->kept_by_all());
+      return site_of_last(site_->journal(), database, key, begins, peers_->kept_by_all()) !=
+             site_->name();
     };
     // In every other site, each volume of the journal counts as on disk as soon as it is full.
     if (number % 2 == 1) {

@@ -46,11 +46,6 @@ Result<> Rules::run(Call& call, std::size_t id) const {
   return {};
 }
 
-void Rules::before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
-                          std::optional<Bytes> field) const {
-  lifetimes_.before_expiry(context, database, entry, field);
-}
-
 Result<> Rules::run_unlogged(Call& call, Form form) const {
   if (!has(call.spec.flags, commands::Flag::write) && find_rule(call.spec.name) == nullptr)
     return fail("another site cannot send this command");

@@ -37,7 +37,9 @@ class Rules final : public commands::SiteRules {
 
   Result<> run(commands::Call& call, std::size_t id) const override;
   void before_expiry(commands::Context& context, unsigned database, const store::Entry& entry,
-                     std::optional<Bytes> field) const override;
+                     std::optional<Bytes> field) const override {
+    lifetimes_.before_expiry(context, database, entry, field);
+  }
 
   // For the forms.
   using Form = Result<> (*)(commands::Call&, const Rules&);

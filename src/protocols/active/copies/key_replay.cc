@@ -1,7 +1,6 @@
 #include "protocols/active/copies/key_replay.h"
 
 #include "commands/streams/stream_args.h"
-#include "data/values/hash_value.h"
 #include "data/values/list.h"
 #include "protocols/active/copies/renewed_key.h"
 #include "protocols/active/document_edit.h"
@@ -179,11 +178,8 @@ class KeyReplay {
 
   bool has_expired(const Edit& edit, const Step& step) {
     if (entry() == nullptr) return true;
-    UnixMs deadline = entry()->expiry();
-    values::HashRoom room;
-    if (edit.action == Action::remove && type_of(*entry()) == Type::hash)
-      if (const auto field = values::HashView(entry()->body()).find(edit.cells[0].name, room))
-        deadline = field->expiry;
+    const Lifetime ended = edit.action == Action::remove ? Lifetime::of(edit) : Lifetime{name_};
+    const UnixMs deadline = ended.deadline_in(entry()).value_or(entry()->expiry());
     return deadline != kNoExpiry && static_cast<Time>(deadline) <= step.dot.time / kTimePerMs;
   }
 

@@ -24,7 +24,8 @@ void Replay::remember(const KeyName& name, bool is_copied) {
   if (entry != nullptr && time == 0 && unrelated_.at(slot) == nullptr) {
     // They may have merged our renewal after a shared expiry, and still await our revival.
     const auto renews = [](const Edit& edit) { return edit.action == Edit::Action::deadline; };
-    if (!entry->is_expired(data_.now()) && is_own_last(site_, database, key, renews) &&
+    if (!entry->is_expired(data_.now()) &&
+        site_of_last(site_.journal(), database, key, renews) == site_.name() &&
         (!is_copied || their_all_.find(has_, slot, database, key).key != 0))
       out_.set_aside(database, whole_commands(key, entry));
     return;

@@ -29,12 +29,9 @@ Content content_of(Bytes commands, UnixMs now = 0) {
   Writes writes(commands, 0, 0);
   while (const Write* const write = writes.next()) {
     const std::vector<Bytes>& words = write->words;
-    if (words[0] == "SADD") {
-      for (std::size_t i = 2; i < words.size(); ++i)
-        content.unordered.emplace_back(words[0], words[i], "");
-    } else if (words[0] == "HSET") {
-      for (std::size_t i = 2; i + 1 < words.size(); i += 2)
-        content.unordered.emplace_back(words[0], words[i], words[i + 1]);
+    if (const std::size_t step = words[0] == "HSET" ? 2 : 1; step == 2 || words[0] == "SADD") {
+      for (std::size_t i = 2; i + step <= words.size(); i += step)
+        content.unordered.emplace_back(words[0], words[i], words[i + step - 1]);
     } else if (words[0] == "HPEXPIREAT") {
       content.unordered.emplace_back(words[0], words.back(), words[2]);
       if (has_passed(parse_int(words[2]).value_or(0), now)) expired.insert(words.back());
