@@ -296,6 +296,8 @@ bool ActiveSite::on_turn() {
   if (!data().site().may_revive) horizon_->note_protocols(peers_);
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
+  if (data().site().journal().parkings().empty() == data().rules().lifetimes().horizon.has_parked())
+    follow_clocks();
   if (catch_up_->is_waiting() && !context_->served.empty())
     apply_wait(catch_up_->while_leading(peers_));
   if (is_maintaining_) more = (is_maintaining_ = maintain()) || more;

@@ -13,8 +13,6 @@ namespace banyan::active {
 
 namespace {
 
-using Action = Edit::Action;
-
 // In the order of Type.
 constexpr std::array kRulesOfTypes{&kSetRules,    &kHashRules,   &kSortedSetRules, &kVectorSetRules,
                                    &kListRules,   &kStreamRules, &kFilterRules,    &kDocumentRules,

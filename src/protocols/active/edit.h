@@ -80,6 +80,8 @@ struct Edit {
   }
 };
 
+using Action = Edit::Action;
+
 // `word` is the index of one of the keys that Write::keys() describes.
 Edit read_edit(const Write& write, std::size_t word);
 bool is_list_write(const Write& write);

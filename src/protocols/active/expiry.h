@@ -30,7 +30,6 @@ struct Lifetime {
 inline bool has_passed(UnixMs deadline, UnixMs now) {
   return deadline != kNoExpiry && deadline < now;
 }
-
 inline bool has_passed(UnixMs deadline, const Dot& at) {
   return has_passed(deadline, static_cast<UnixMs>(at.time / kTimePerMs));
 }

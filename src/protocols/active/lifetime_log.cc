@@ -195,7 +195,7 @@ void LifetimeLog::Scope::share_expiries() {
     const Write::Keys keys = write->database == call_.db.number() ? write->keys() : Write::Keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step) {
       const Edit edit = read_edit(*write, i);
-      const bool is_deletion = edit.action == Edit::Action::remove_key && edit.whole == 0;
+      const bool is_deletion = edit.action == Action::remove_key && edit.whole == 0;
       if (edit.is_emptied ? name.starts_with('h') : missing.erase(edit.key) > 0 && !is_deletion)
         all += Lifetime{edit.key}.expiry_command(call_.now());
       else if (creates_fields && edit.is_addition)

@@ -93,6 +93,7 @@ class Merge {
   // merge_expiry.cc
   std::string expiries_before(const Write& write, const Run& run) const;
   static bool revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run);
+  bool has_seen_all(const Write& write, Bytes key, const Run& run) const;
   Handling take_local(const Write& write, Run& run);
   static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
 

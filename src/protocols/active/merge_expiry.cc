@@ -4,7 +4,7 @@
 
 namespace banyan::active {
 
-// A local expiry is run only where that changes nothing, so that its section may stay unchanged.
+// A local expiry runs only if the key is missing, or if it parks exactly what has expired here too.
 // The data of a final one can be alive here only if a clock has been set back. They then end too.
 Merge::Handling Merge::take_local(const Write& write, Run& run) {
   if (write.keys().first == 0) return Handling::done;
@@ -13,10 +13,12 @@ Merge::Handling Merge::take_local(const Write& write, Run& run) {
   const store::Entry* const entry = run.out->data().find(write.database, write.words[1]);
   if (entry == nullptr) return Handling::as_it_is;
   const Edit edit = read_edit(write, 1);
-  if (!write.is_final() || !edit.is_expiry || !run.may_answer) return Handling::done;
+  if (!edit.is_expiry || !run.may_answer) return Handling::done;
   const Lifetime ended = Lifetime::of(edit);
-  if (has_passed(ended.deadline_in(entry).value_or(0), run.out->data().now()))
-    return Handling::done;
+  const bool is_over = has_passed(ended.deadline_in(entry).value_or(0), run.out->data().now());
+  if (write.is_parking() && is_over && has_seen_all(write, edit.key, run))
+    return Handling::as_it_is;
+  if (write.is_parking() || is_over) return Handling::done;
   const auto is_new = [&](const Edit& each) {
     return each.begins_key || each.removes_key() || each.is_revival ||
            (each.begins_cells &&
@@ -79,13 +81,14 @@ std::string Merge::expiries_before(const Write& write, const Run& run) const {
   if (edit.begins_key || (edit.is_expiry && edit.removes_key())) expire({edit.key});
   if (expiries.empty() && edit.type == Type::hash && (edit.begins_cells || edit.is_expiry))
     for (const Edit::Cell& cell : edit.cells) expire({edit.key, cell.name});
-  const Author by = author_of(run.section, write, edit.key);
-  if (expiries.empty() || by.had == nullptr ||
-      waiting_.contains({write.database, std::string(edit.key)}))
-    return "";
-  const Journal::Ref last = journal_.last_of(write.database, edit.key);
-  const Journal::Unseen unseen = journal_.unseen_by(write, by, last, run.window.unseen);
-  return unseen == Journal::Unseen::none ? "" : expiries;
+  if (waiting_.contains({write.database, std::string(edit.key)})) return "";
+  return expiries.empty() || has_seen_all(write, edit.key, run) ? "" : expiries;
+}
+
+bool Merge::has_seen_all(const Write& write, Bytes key, const Run& run) const {
+  const Author by = author_of(run.section, write, key);
+  return by.had != nullptr && journal_.unseen_by(write, by, journal_.last_of(write.database, key),
+                                                 run.window.unseen) == Journal::Unseen::none;
 }
 
 // If the write is an expiry of renewed data, this adds a revival to the answers and returns true.

@@ -7,7 +7,7 @@ namespace banyan::active {
 
 namespace {
 
-constexpr std::size_t kBytesAtOnce = 64 * 1024;
+constexpr std::size_t kReadBytesAtOnce = 64 * 1024;
 
 UnixMs deadline_of(const Write& parking) {
   Bytes content = parking.note->content;
@@ -22,32 +22,32 @@ void add_outcome(Block& outcome, Block& out) {
 
 }  // namespace
 
-// Data that are at rest need not be put back for a write that removes them.
+// Data that are at rest need not be put back for a write that removes them. Parking a field counts
+// as a write, so that the site which has parked last needs none of the fields.
 bool ParkedData::restore_for(const Section& section, Block& out) {
   if (journal_.parkings().empty()) return read_until_.clear(), true;
-  if (!journal_.index(journal_.end(), kBytesAtOnce)) return false;
-  const auto known = passed.find(section.site);
-  const UnixMs from = known != passed.end() ? known->second : 0;
+  if (!journal_.index(journal_.end(), kReadBytesAtOnce)) return false;
   Block outcome(out.data());
   Writes writes(section);
   while (const Write* const write = writes.next()) {
-    const Write::Keys keys =
-        write->is_message() || write->is_local() ? Write::Keys() : write->keys();
+    const bool counts =
+        write->is_local() ? write->is_parking() && write->words.size() > 2 : !write->is_message();
+    const Write::Keys keys = counts ? write->keys() : Write::Keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
       if (const Bytes key = write->words[i];
           journal_.last_of(write->database + Journal::kParked, key) != 0 &&
           (journal_.last_of(write->database, key) != 0 || !read_edit(*write, i).removes_key()))
-        restore({write->database, std::string(key)}, outcome, UINT64_MAX, from);
+        restore({write->database, std::string(key)}, outcome, UINT64_MAX, section.site);
   }
   return add_outcome(outcome, out), true;
 }
 
 bool ParkedData::restore_early(const Progress& stable, UnixMs final_before, Data& data) {
   const std::deque<Journal::Number>& numbers = journal_.parkings();
-  for (std::size_t bytes = 0; bytes < kBytesAtOnce; ++checked_until_) {
+  for (std::size_t bytes = 0; bytes < kReadBytesAtOnce; ++checked_until_) {
     const auto next = std::ranges::lower_bound(numbers, checked_until_);
     if (next == numbers.end() || !journal_.at(*next).is_in(stable)) return false;
-    if (!journal_.index(journal_.end(), kBytesAtOnce)) break;
+    if (!journal_.index(journal_.end(), kReadBytesAtOnce)) break;
     const Section section = journal_.at(checked_until_ = *next);
     std::set<KeyName> names;
     Writes writes(section);
@@ -70,10 +70,11 @@ void ParkedData::restore_apart(const KeyName& name, Data& data) {
 }
 
 // The expiries are read from the last one back, each after the writes that follow it.
-void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, UnixMs from) {
+void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Bytes writer) {
   const auto& [database, key] = name;
   const Journal::Ref last = journal_.last_of(database + Journal::kParked, key);
   const Journal::Ref until = read_until_.contains(name) ? read_until_.at(name) : 0;
+  const UnixMs from = passed.contains(writer) ? passed.find(writer)->second : 0;
   const store::Entry* const entry = out.data().find(database, key);
   Journal::Ref later = journal_.last_of(database, key);
   std::set<Bytes> written;
@@ -84,6 +85,7 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Unix
     if (!parking.is_parking() || parking.words[1] != key) continue;
     const Author by = author_of(journal_.at(journal_.number_of(ref)), parking, key);
     const auto field = parking.words.size() > 2 ? std::optional(parking.words[2]) : std::nullopt;
+    if (ref == last && field && entry != nullptr && by.site == writer) return;
     is_needed = is_needed || (field && deadline_of(parking) >= from);
     if (!is_needed && by.site == site_) return;
     for (; later > ref && !is_removed; later = journal_.before(later))

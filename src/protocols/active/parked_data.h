@@ -17,18 +17,16 @@ class ParkedData {
  public:
   ParkedData(std::string site, Journal& journal) : site_(std::move(site)), journal_(journal) {}
 
-  // Call this before the section is merged. Returns false if it must be called again, because it
-  // has only built a part of the index.
+  // Call this before the merge. It returns false if it has only built a part of the index.
   bool restore_for(const Section& section, Block& out);
   // Restores data whose expiry is about to be trimmed, although a site whose clock is behind can
   // still renew them. Returns true if more may be left.
   bool restore_early(const Progress& stable, UnixMs final_before, Data& data);
   void restore_apart(const KeyName& name, Data& data);  // in a transaction of its own
   // For use within a merge, of which the write at `end` is the next.
-  void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX, UnixMs from = 0);
+  void restore(const KeyName& name, Block& out, Journal::Ref end = UINT64_MAX, Bytes writer = {});
 
-  // For each other site, the time before which it cannot renew anything. Its writes leave fields
-  // with earlier deadlines parked, or a busy hash would be restored again and again.
+  // By site, the time before which it cannot renew anything, so that fields may stay parked.
   std::map<std::string, UnixMs, std::less<>> passed;
 
  private:

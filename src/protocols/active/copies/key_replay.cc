@@ -54,7 +54,6 @@ class KeyReplay {
 
  private:
   using Step = ReplayedKey::Step;
-  using Action = Edit::Action;
   using Id = values::StreamId;
   struct Parsed {
     explicit Parsed(const Step& step)

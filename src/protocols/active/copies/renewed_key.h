@@ -16,8 +16,7 @@ bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry);
 // Removes those of our expiries that they have outlived, so that our earlier writes count too.
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now);
 
-// Removes our writes to the fields that we have created and that have expired, if they have such a
-// field of their own.
+// Removes our writes to the expired fields that we have created, if they have their own.
 void drop_expired_fields(ReplayedKey& key, const store::Entry* entry, UnixMs now);
 // Returns true if they have given the field a longer lifetime than this write of ours does.
 bool is_outlived(const Edit& field_deadline, Bytes field, const ReplayedKey& key,

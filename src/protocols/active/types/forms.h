@@ -10,7 +10,6 @@
 namespace banyan::active {
 
 using commands::Call;
-using Action = Edit::Action;
 using Words = std::vector<std::string>;
 
 inline Result<> run_handler(Call& call) { return call.spec.run(call); }
