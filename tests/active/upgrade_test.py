@@ -89,7 +89,8 @@ class Upgrade(Story):
         self.check_agreement()
         self.check_counters()
         # An earlier version shares its expiries, which a third site answers even without clients.
-        if self.upgraded == set(self.names) and not (has_earlier and isolated and self.names == THREE):
+        third_answers = has_earlier and isolated and self.names == THREE
+        if self.upgraded == set(self.names) and not third_answers:
             self.check_like_plain(self.prefix, NOT_MERGED if has_earlier else ())
 
     def check_agreement(self) -> None:

@@ -133,4 +133,24 @@ extern const TypeRules kKeyRules, kStringRules, kHashRules, kSetRules, kSortedSe
 // The name must be in lower case. Returns null if the command has no rule.
 const Rule* find_rule(Bytes command);
 
+// A write that creates a key or field is logged with its name in capitals except for one small
+// letter, so the mark takes no bytes. Like every server, a site ignores the case when it runs it.
+enum class Beginning : std::uint8_t { none, key, field };
+std::string marked_name(Bytes name, Beginning beginning);
+Beginning beginning_in(Bytes name);
+// A marked write ends whatever else had that name. In a replay, the mark is that of another time.
+inline Beginning ended_by(const Write& write) {
+  return write.origin.time == 0 ? beginning_in(write.words[0]) : Beginning::none;
+}
+
+struct Revival {
+  Dot expiry;      // the expiry that it answers
+  Bytes commands;  // these create the key or field
+
+  std::string note() const;  // the argument of the PING that precedes its command
+  static std::optional<Revival> of(const Write& write);
+  // Returns false if no write of the section can be a revival.
+  static bool may_be_in(const Section& section);
+};
+
 }  // namespace banyan::active

@@ -1,4 +1,4 @@
-// The commands with which a site begins or ends a lifetime, or revives data. The rules are under
+// The commands with which a site ends a lifetime or revives data. The rules are under
 // "Expiry" in docs/internals/protocols/active-sites.md.
 //
 // Formats      The notes are of kinds that all versions count as parts of a write. Version 0.4.0
@@ -33,25 +33,5 @@ inline bool has_passed(UnixMs deadline, UnixMs now) {
 inline bool has_passed(UnixMs deadline, const Dot& at) {
   return has_passed(deadline, static_cast<UnixMs>(at.time / kTimePerMs));
 }
-
-// A write that creates a key or field is logged with its name in capitals except for one small
-// letter, so the mark takes no bytes. Like every server, a site ignores the case when it runs it.
-enum class Beginning : std::uint8_t { none, key, field };
-std::string marked_name(Bytes name, Beginning beginning);
-Beginning beginning_in(Bytes name);
-// A marked write ends whatever else had that name. In a replay, the mark is that of another time.
-inline Beginning ended_by(const Write& write) {
-  return write.origin.time == 0 ? beginning_in(write.words[0]) : Beginning::none;
-}
-
-struct Revival {
-  Dot expiry;      // the expiry that it answers
-  Bytes commands;  // these create the key or field
-
-  std::string note() const;  // the argument of the PING that precedes its command
-  static std::optional<Revival> of(const Write& write);
-  // Returns false if no write of the section can be a revival.
-  static bool may_be_in(const Section& section);
-};
 
 }  // namespace banyan::active

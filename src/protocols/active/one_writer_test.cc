@@ -45,6 +45,7 @@ class OneWriter {
     plain_.expire();
     bool is_same = sites_.settle();
     for (TestSite& site : sites_) {
+      site.expire();
       tell(site, "in the end");
       is_same = is_same && exact_content(site) == exact_content(plain_);
     }

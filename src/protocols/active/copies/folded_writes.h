@@ -13,7 +13,7 @@
 #include <list>
 #include <unordered_map>
 
-#include "protocols/active/copies/key_replay.h"
+#include "protocols/active/copies/replayed_key.h"
 
 namespace banyan::active {
 

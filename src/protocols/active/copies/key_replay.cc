@@ -1,4 +1,4 @@
-#include "protocols/active/copies/key_replay.h"
+#include "protocols/active/copies/replayed_key.h"
 
 #include "commands/streams/stream_args.h"
 #include "data/values/list.h"

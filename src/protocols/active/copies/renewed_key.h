@@ -1,10 +1,11 @@
-// What a replay (key_replay.h) does if one side has renewed a key or field, and the other side has
-// deleted it because it had expired there. As in a merge, such an expiry has no effect (expiry.h).
+// What a replay (replayed_key.h) does if one side has renewed a key or field, and the other side
+// has deleted it because it had expired there. As in a merge, such an expiry has no effect
+// (expiry.h).
 //
 // Threads   The caller is alone on the node. `entry` is always their value of the key.
 #pragma once
 
-#include "protocols/active/copies/key_replay.h"
+#include "protocols/active/copies/replayed_key.h"
 
 namespace banyan::active {
 

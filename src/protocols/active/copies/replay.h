@@ -7,8 +7,8 @@
 // Threads      The caller is alone on the node. It holds views of their journal.
 #pragma once
 
-#include "protocols/active/copies/key_replay.h"
 #include "protocols/active/copies/lacked_writes.h"
+#include "protocols/active/copies/replayed_key.h"
 #include "protocols/active/site.h"
 
 namespace banyan::active {

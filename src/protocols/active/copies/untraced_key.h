@@ -12,7 +12,7 @@
 // Threads      The caller is alone on the node.
 #pragma once
 
-#include "protocols/active/copies/key_replay.h"
+#include "protocols/active/copies/replayed_key.h"
 
 namespace banyan::active {
 

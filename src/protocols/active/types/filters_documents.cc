@@ -2,7 +2,6 @@
 #include "commands/keys/dump_codec.h"
 #include "data/values/opaque_body.h"
 #include "protocols/active/commuting.h"
-#include "protocols/active/expiry.h"
 #include "protocols/active/types/forms.h"
 
 namespace banyan::active {
