@@ -34,6 +34,23 @@ std::optional<Bytes> GroupHistory::group_of(const Write& write) {
   return std::nullopt;
 }
 
+Removed Removed::by(const Author& author) {
+  Removed removed{*author.had};
+  removed.seen.add({author.dot.time, author.dot.writer, author.dot.position - 1});
+  return removed;
+}
+
+void Removed::add(const Removed& other) {
+  seen.add(other.seen);
+  runs.insert(other.runs.begin(), other.runs.end());
+}
+
+bool Removed::has(const Dot& dot) const {
+  const auto run = runs.lower_bound({dot.writer, dot.position});
+  return seen.has(dot) ||
+         (run != runs.end() && run->first.first == dot.writer && run->second < dot.position);
+}
+
 // ---- Writes.
 
 bool GroupHistory::knows_creation(const Author& by) const {
@@ -41,27 +58,37 @@ bool GroupHistory::knows_creation(const Author& by) const {
 }
 
 void GroupHistory::take(const Write& write, const Author& by, bool knows_key, bool is_shown) {
+  if (!is_shown && !is_removed_) sweep();
   if (is_xgroup(write, "DESTROY")) {
     destructions_.add(by.dot);
-    remove_if([&](const Dot& dot) { return by.has_seen(dot); }, is_shown);
+    remove(Removed::by(by), is_shown);
   } else if (is_xgroup(write, "CREATE") || knows_creation(by) ||
              (knows_key && by.has_seen(destructions_))) {
     apply(write, by, is_shown);
   }
 }
 
-void GroupHistory::remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown) {
+void GroupHistory::remove(const Removed& removed, bool is_shown) {
+  removed_.add(removed);
+  std::erase_if(creations_, [&](const Dot& dot) { return removed.has(dot); });
+  unswept_ = writes_.size();
+  is_changed_ = is_removed_ = is_changed_ || !is_shown;
+}
+
+void GroupHistory::sweep() {
+  if (unswept_ == 0) return;
   creations_.clear();
   positions_.clear();
   deliveries_.clear();
   changed_.clear();
   consumer_writes_.clear();
-  is_changed_ = is_removed_ = is_changed_ || !is_shown;
   for (const Kept& kept : std::exchange(writes_, {})) {
     Writes writes(kept.command, 0, 0);
     const Write& write = *writes.next();
-    if (!is_removed(kept.by.dot) && (is_xgroup(write, "CREATE") || knows_creation(kept.by)))
-      apply(write, kept.by, !is_changed_);
+    if (unswept_ == 0 ||
+        (!removed_.has(kept.by.dot) && (is_xgroup(write, "CREATE") || knows_creation(kept.by))))
+      apply(write, kept.by, !is_removed_);
+    if (unswept_ > 0) --unswept_;
   }
 }
 
@@ -98,6 +125,7 @@ void GroupHistory::apply(const Write& write, const Author& by, bool is_shown) {
 }
 
 void GroupHistory::on_entry(Id id) {
+  sweep();
   if (!deliveries_.contains(id)) return;
   changed_.insert(id);
   is_changed_ = true;
@@ -117,6 +145,7 @@ bool GroupHistory::has_missed(Id id, const Dot& added) const {
 
 std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place,
                                                                  Bytes name) {
+  sweep();
   if (!std::exchange(is_changed_, false)) return {};
   if (std::exchange(is_removed_, false) && find_group(place, name) != nullptr)
     place.run({"XGROUP", "DESTROY", place.key, name});

@@ -27,6 +27,17 @@ struct KeyPlace {
   void run(std::initializer_list<Bytes> words) const { out.run(database, words); }
 };
 
+// The writes that removals have ended. A history only notes them here, and *sweeps* them out before
+// it is shown, so that a long series of removals costs one pass.
+struct Removed {
+  Seen seen{};
+  std::map<std::pair<Writer, Position>, Position> runs{};  // single ranges; the key is their end
+
+  static Removed by(const Author& author);  // all that it had seen before this write
+  void add(const Removed& other);
+  bool has(const Dot& dot) const;
+};
+
 class GroupHistory {
  public:
   using Id = values::StreamId;
@@ -34,8 +45,7 @@ class GroupHistory {
 
   // `knows_key` means that the author of the write had seen all removals of the key.
   void take(const Write& write, const Author& by, bool knows_key, bool is_shown);
-  // Removes the matching writes, together with everything that is at rest.
-  void remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown);
+  void remove(const Removed& removed, bool is_shown);  // also removes all that is at rest
   // Called when a missing entry may have returned, which makes a delivery of it valid again.
   void on_entry(Id id);
 
@@ -63,11 +73,14 @@ class GroupHistory {
   };
 
   bool knows_creation(const Author& by) const;
+  void sweep();
   void apply(const Write& write, const Author& by, bool is_shown);
   void show_consumers(const KeyPlace& place, Bytes name);
 
   std::deque<Kept> writes_;
   Seen destructions_;
+  Removed removed_;
+  std::size_t unswept_ = 0;  // the number of writes before the last removal
   // The state that is derived from writes_.
   std::vector<Dot> creations_;
   std::vector<std::pair<Author, Id>> positions_;

@@ -37,7 +37,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     const Seen& pushes = added_[static_cast<std::size_t>(Type::list)];
     if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(pushes) &&
         std::exchange(made_void_[by.dot.writer], pushes) != pushes)
-      list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
+      list_->remove_unseen(by);
   }
   const bool is_gone = is_shown && edit.type < shown_type_;
   const bool applies = !is_void && !is_gone && take_type(edit, by, found);
@@ -70,7 +70,7 @@ std::size_t KeyHistory::memory_bytes() const {
   return cells_.size() * (sizeof(Cell) + (type_ == Type::hash ? 800 : 400)) +
          additions_.size() * 320 + lapses_ * 160 + stream_cells_ * 400 +
          (stream_ != nullptr ? 2048 : 0) + paths_.memory_bytes() +
-         (typed_.size() + wholes_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
+         (typed_.size() + items_.size() + 2 * ranges_.size() + revived_.size() +
           replacements_.size() + client_puts_.size() + client_removes_.size()) *
              100;
 }
@@ -88,14 +88,18 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by, Findings& found)
     is_removed_ = true;
   has_new_deadline_ = has_new_deadline_ || !is_shown_;
   std::erase_if(deadlines_, [&](const Deadline& each) { return is_seen(each.dot); });
+  if (is_new_to_list_ && edit.is_by_client()) list_->remove_lapsed(by);
+  if (is_new_to_list_) list_->remove_seen(by, edit.expired_at.has_value());
+  const Seen beaten = edit.whole != 0 ? take_whole(edit, by) : Seen();
+  const auto is_removed = [&](const Dot& dot) { return is_seen(dot) || beaten.has(dot); };
   for (auto addition = additions_.begin(); addition != additions_.end();) {
     const auto [key, dot] = *addition;
-    if (!is_seen(dot)) {
+    if (!is_removed(dot)) {
       addition = additions_.upper_bound({{dot.writer, UINT64_MAX}, {}});
       continue;
     }
     additions_.erase(addition);
-    remove_from(key.second, is_seen);
+    remove_from(key.second, is_removed);
     touch(key.second);
     addition = additions_.upper_bound(key);
   }
@@ -104,50 +108,41 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by, Findings& found)
     cells_[name].repaired = {};
     touch(name);
   }
-  if (is_new_to_list_ && edit.is_by_client()) list_->remove_lapsed(by);
-  if (is_new_to_list_) list_->remove_seen(by, edit.expired_at.has_value());
-  if (stream_ != nullptr) stream_->remove_if(is_seen, is_shown_);
-  if (edit.whole == 0) return;
-  if (list_ == nullptr)
-    std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
-  std::map<Order, Whole> beaten;  // ordered by their end positions
-  for (const Whole& whole : wholes_)
-    if (!is_seen(whole.dot) && whole.dot < by.dot)
-      beaten.insert(beaten.end(), {{whole.dot.writer, whole.end}, whole});
-  const auto is_beaten = [&](const Dot& dot) {
-    const auto whole = beaten.lower_bound({dot.writer, dot.position});
-    return whole != beaten.end() && whole->second.has(dot);
-  };
-  if (!beaten.empty()) remove_if(is_beaten, by);
-  wholes_.push_back({by.dot, by.dot.position + edit.whole});
+  if (stream_ == nullptr) return;
+  stream_->remove(Removed::by(by), is_shown_);
+  stream_->remove({beaten}, is_shown_);
 }
 
-// Requires that the data that are at rest have already been removed.
-void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
-  for (auto& [name, cell] : cells_) {
-    std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
-    std::erase_if(cell.changes, [&](const auto& each) { return is_removed(each.second.dot); });
-    std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
-    cell.sum = cell.real_sum = 0;
-    cell.counts = {};
-    for (const auto& [order, change] : cell.changes) cell.count(change, 1);
-  }
-  if (is_new_to_list_) list_->remove_if(by, is_removed);
-  if (stream_ != nullptr) stream_->remove_if(is_removed, is_shown_);
-  is_removed_ = is_removed_ || !is_shown_;
+// A whole value beats the earlier ones that are concurrent with it, and so all that they have
+// replaced. Those before the previous one of the same writer are beaten already.
+Seen KeyHistory::take_whole(const Edit& edit, const Author& by) {
+  std::vector<Whole>& own = wholes_[by.dot.writer];
+  const auto is_settled = [&](const Whole& each) {
+    return by.has_seen(each.removal) || (!own.empty() && each.removal < own.back().removal);
+  };
+  Seen beaten;
+  for (const auto& [writer, wholes] : wholes_)
+    for (auto each = std::ranges::partition_point(wholes, is_settled);
+         each != wholes.end() && each->removal < by.dot; ++each) {
+      beaten.add(each->end);
+      if (is_new_to_list_) list_->remove_unseen(by, each->removal, each->end);
+    }
+  own.push_back({by.dot, {by.dot.time, by.dot.writer, by.dot.position + edit.whole}});
+  ++lapses_;
+  return beaten;
 }
 
 // Returns the concurrent writes that make this one void. Only the first of each writer is included.
 std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const {
   std::vector<Dot> dots;
-  const auto own = std::ranges::find_if(wholes_.rbegin(), wholes_.rend(), [&](const Whole& whole) {
-    return whole.dot.writer == by.dot.writer;
-  });
-  if (own != wholes_.rend() && own->has(by.dot) && edit.action != Edit::Action::deadline)
-    for (const Whole& whole : wholes_)
-      if (whole.dot > own->dot && !by.has_seen(whole.dot) &&
-          std::ranges::count(dots, whole.dot.writer, &Dot::writer) == 0)
-        dots.push_back(whole.dot);
+  if (const auto own = wholes_.find(by.dot.writer);
+      own != wholes_.end() && by.dot.position > own->second.back().removal.position &&
+      by.dot.position <= own->second.back().end.position && edit.action != Edit::Action::deadline)
+    for (const auto& [writer, wholes] : wholes_)
+      if (const auto later =
+              std::ranges::upper_bound(wholes, own->second.back().removal, {}, &Whole::removal);
+          later != wholes.end())
+        dots.push_back(later->removal);
   if (!edit.is_addition) return dots;
   for (std::size_t type = static_cast<std::size_t>(edit.type) + 1; type < kTypes; ++type)
     for (const Dot& last : added_[type].dots()) {

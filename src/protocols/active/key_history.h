@@ -51,8 +51,10 @@ class KeyHistory {
   // Returns true if show() may be postponed, so that one call covers many writes. That is allowed
   // for lists, for streams, and for a value that has to be rebuilt from many additions. Everything
   // else is shown after each write. `entry` is the key's entry in the keyspace.
-  bool may_wait(const Edit& edit, const store::Entry* entry) const;
+  bool may_wait(const store::Entry* entry) const;
   void show(Block& out, Findings& found);
+  // Returns the deadline that the key will have after show().
+  UnixMs deadline_of(const store::Entry& entry) const;
 
   const ListHistory* list() const { return list_; }
   std::size_t memory_bytes() const;  // an estimate, without the list
@@ -104,11 +106,7 @@ class KeyHistory {
     bool is_outlived = false;  // by a beginning
   };
   struct Whole {
-    Dot dot;
-    Position end;
-    bool has(const Dot& other) const {
-      return other.writer == dot.writer && other.position > dot.position && other.position <= end;
-    }
+    Dot removal, end;  // the commands between them give the value
   };
   // A command that has yet to be applied to the keyspace, for a cell that is not rewritten as a
   // whole.
@@ -122,7 +120,7 @@ class KeyHistory {
   // Returns true if one of these beginnings makes a deadline of this author void.
   static bool outlive(const Seen& beginnings, const Author& by, UnixMs deadline);
   void remove_key(const Edit& edit, const Author& by, Findings& found);
-  void remove_if(const IsRemoved& is_removed, const Author& by);
+  Seen take_whole(const Edit& edit, const Author& by);
   std::vector<Dot> beaten_by(const Edit& edit, const Author& by) const;
   bool take_type(const Edit& edit, const Author& by, Findings& found);
   void take_cell(const Write& write, const Edit& edit, const Edit::Cell& cell, const Author& by,
@@ -173,12 +171,13 @@ class KeyHistory {
   BitRanges ranges_;
   DocumentPaths paths_;
   std::vector<Deadline> deadlines_;
-  std::vector<Whole> wholes_;
+  std::map<Writer, std::vector<Whole>> wholes_;
   Renewals renewals_;
   Answers answers_;
   // The revivals that no removal has ended, and the cells that may have one.
   struct Standing {
-    Dot first, last;  // of its commands
+    Position begin;
+    Dot last;
     bool is_of_key;
   };
   std::vector<Standing> revivals_;
@@ -195,7 +194,7 @@ class KeyHistory {
   // discards the puts: those that it had not seen are void, and every revival that is not void
   // itself has seen the others.
   std::map<std::pair<Type, Bytes>, Seen> client_puts_, client_removes_;
-  std::size_t lapses_ = 0;  // the number of revivals, and of the changes that are in `lapsed`
+  std::size_t lapses_ = 0;  // counts revivals, whole values and the changes in `lapsed`
 
   bool has_own_expiry_ = false, has_own_client_ = false;  // among the writes of this site
 

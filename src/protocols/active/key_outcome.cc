@@ -10,13 +10,16 @@
 
 namespace banyan::active {
 
-bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
+bool KeyHistory::may_wait(const store::Entry* entry) const {
   constexpr std::size_t kManyAdditions = 16;
-  if (edit.is_expiry || !type_) return false;
+  if (!type_) return false;
   if (*type_ == Type::list || *type_ == Type::stream) return steps_.empty() && touched_.empty();
-  // The answer to a removal depends on the deadline in the keyspace, which must be up to date.
   return *type_ >= Type::document && touched_.contains({}) && additions_.size() >= kManyAdditions &&
-         entry != nullptr && !entry->has_expiry() && deadline() == kNoExpiry;
+         entry != nullptr;
+}
+
+UnixMs KeyHistory::deadline_of(const store::Entry& entry) const {
+  return has_new_deadline_ ? deadline() : entry.expiry();
 }
 
 // The removal also removes the deadline. The data that this site has added concurrently were
@@ -26,9 +29,10 @@ std::string KeyHistory::answer_to_removal(const Edit& edit, const Author& by, Da
     return "";
   const store::Entry* const entry = data.find(database_, key_);
   const auto is_seen = [&](const Deadline& each) { return by.has_seen(each.dot); };
-  if (entry == nullptr || !entry->has_expiry() || !std::ranges::all_of(deadlines_, is_seen))
+  if (entry == nullptr || deadline_of(*entry) == kNoExpiry ||
+      !std::ranges::all_of(deadlines_, is_seen))
     return "";
-  return resp::encode_command({"PEXPIREAT", key_, std::to_string(entry->expiry())});
+  return resp::encode_command({"PEXPIREAT", key_, std::to_string(deadline_of(*entry))});
 }
 
 // Returns the longest deadline. The deadline of a SET counts only if the value of that SET wins.
@@ -57,7 +61,7 @@ void KeyHistory::show(Block& out, Findings& found) {
                              !(string->second.values.empty() && string->second.revivals.empty());
     const bool is_list = existed && type_of(*entry) == Type::list && type_ == Type::list;
     if (existed && !is_replaced && !is_list) out.run(database_, {"DEL", key_});
-    if (stream_ != nullptr) stream_->remove_if([](const Dot&) { return false; }, false);
+    if (stream_ != nullptr) stream_->remove({}, false);
     touched_.clear();
     for (const auto& [name, cell] : cells_)
       if (!cell.is_empty()) touched_.insert(name);

@@ -163,7 +163,7 @@ void KeyHistory::take_revival(const Write& write, const Edit& edit, const Author
     for (const Bytes name : revived_)
       if (cells_[name].revivals.size() > 1) touch(name);
   if (!applies || !by.has_seen(client_removals_)) return;
-  revivals_.push_back({{by.dot.time, by.dot.writer, begin + 1}, by.dot, is_of_key});
+  revivals_.push_back({begin, by.dot, is_of_key});
   if (!is_of_key) cells_[edit.cells[0].name].renewals.set_deadline(by, edit.field_deadline());
   if (edit.type == Type::stream && stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
   while (const Write* const each = writes.next()) {
@@ -213,13 +213,12 @@ void KeyHistory::end_revivals(const Edit& removal, const Author& by, Findings& f
                              : Revived{{type_site_, {}, {}}, {}};
     report_conflict(Conflict::Kind::value, {{}, lost.text}, lost.by.site, found);
   }
-  const auto is_ended = [&](const Standing& each) {
-    return removal.is_by_client() || by.has_seen(each.last);
-  };
-  std::vector<Standing> ended;
-  std::ranges::copy_if(revivals_, std::back_inserter(ended), is_ended);
-  if (ended.empty()) return;
-  std::erase_if(revivals_, is_ended);
+  Removed ended;
+  std::erase_if(revivals_, [&](const Standing& each) {
+    if (!removal.is_by_client() && !by.has_seen(each.last)) return false;
+    return ended.runs[{each.last.writer, each.last.position}] = each.begin, true;
+  });
+  if (ended.runs.empty()) return;
   std::erase_if(revived_, [&](Bytes name) {
     std::vector<Revived>& revivals = cells_[name].revivals;
     if (std::erase_if(revivals, [&](const Revived& each) {
@@ -228,12 +227,7 @@ void KeyHistory::end_revivals(const Edit& removal, const Author& by, Findings& f
       touch(name);
     return revivals.empty();
   });
-  const auto is_part = [&](const Dot& dot) {
-    return std::ranges::any_of(ended, [&](const Standing& each) {
-      return dot.writer == each.last.writer && dot >= each.first && dot <= each.last;
-    });
-  };
-  if (stream_ != nullptr) stream_->remove_if(is_part, is_shown_);
+  if (stream_ != nullptr) stream_->remove(ended, is_shown_);
 }
 
 void KeyHistory::end_revivals(const Edit::Cell& given, const Edit& removal, const Author& by,

@@ -206,10 +206,10 @@ void ListHistory::revive(const Author& by, const Dot& expiry, std::span<const By
   });
 }
 
-void ListHistory::remove_if(const Author& by, const std::function<bool(const Dot&)>& is_removed) {
+void ListHistory::remove_unseen(const Author& by, const Dot& after, const Dot& last) {
   const auto is_ours = [&](const Dot& dot) { return dot.writer == by.dot.writer; };
-  pieces_.change_all([&](Piece& piece) {
-    if (is_removed(piece.added) && std::ranges::none_of(piece.removed, is_ours))
+  pieces_.change_added(after, last, [&](Piece& piece) {
+    if (!by.has_seen(piece.added) && std::ranges::none_of(piece.removed, is_ours))
       remove(piece, by.dot);
   });
 }

@@ -36,7 +36,8 @@ class ListHistory {
   // `replacements` has the values of the LSETs that it may not have seen.
   void revive(const Author& by, const Dot& expiry, std::span<const Bytes> elements,
               const std::map<Dot, Bytes>& replacements);
-  void remove_if(const Author& by, const std::function<bool(const Dot& added)>& is_removed);
+  // Removes the additions between these dots that the author had not seen.
+  void remove_unseen(const Author& by, const Dot& after = {}, const Dot& last = {UINT64_MAX});
 
   bool has_new_elements() const { return pieces_.has_new_elements(); }
   bool has_lapses() const { return pieces_.has_lapses(); }

@@ -131,6 +131,7 @@ ListPieces::Totals ListPieces::Totals::of(const Piece& piece) {
           .present = is_present ? piece.count : 0,
           .shown = piece.is_shown ? piece.count : 0,
           .earliest = piece.added,
+          .latest = piece.added,
           .latest_at_tail = piece.pushed == End::tail ? piece.added : Dot(),
           .has_new = is_present && piece.added.time != 0,
           .has_open = piece.is_open,
@@ -144,6 +145,7 @@ void ListPieces::Totals::add(const Totals& other) {
   present += other.present;
   shown += other.shown;
   if (other.earliest < earliest) earliest = other.earliest;
+  if (other.latest > latest) latest = other.latest;
   if (other.latest_at_tail > latest_at_tail) latest_at_tail = other.latest_at_tail;
   has_new = has_new || other.has_new;
   has_open = has_open || other.has_open;
@@ -366,8 +368,11 @@ void ListPieces::change_lapsed(const Visit& visit) {
   });
 }
 
-void ListPieces::change_all(const Visit& visit) {
-  visit_leaves({&write_, 1}, std::mem_fn(&Totals::pieces), visit);
+void ListPieces::change_added(const Dot& after, const Dot& last, const Visit& visit) {
+  const auto wants = [&](const Totals& all) { return all.latest > after && all.earliest <= last; };
+  visit_leaves({&write_, 1}, wants, [&](Piece& piece) {
+    if (piece.added > after && piece.added <= last) visit(piece);
+  });
 }
 
 void ListPieces::close(std::size_t count, const std::function<bool(const Piece&)>& is_meant) {

@@ -70,7 +70,7 @@ class ListPieces {
   // These also visit pieces that the viewer had not seen.
   void change_open(const Visit& visit);
   void change_lapsed(const Visit& visit);
-  void change_all(const Visit& visit);
+  void change_added(const Dot& after, const Dot& last, const Visit& visit);
 
   // ---- Operations between writes.
   // Gives the open piece this many elements, if `is_meant` returns true for it.
@@ -112,8 +112,7 @@ class ListPieces {
     std::size_t pieces = 0;
     // The elements that no write has removed, and the elements that the keyspace has.
     std::size_t present = 0, shown = 0;
-    Dot earliest{.time = UINT64_MAX};  // the earliest addition
-    Dot latest_at_tail{};
+    Dot earliest{.time = UINT64_MAX}, latest{}, latest_at_tail{};  // of the additions
     bool has_new = false, has_open = false, has_values = false, has_lapse = false;
     bool differs = false;  // some piece differs from the keyspace
 

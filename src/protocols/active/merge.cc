@@ -173,16 +173,13 @@ Merge::Handling Merge::take(const Write& write, Run& run) {
       keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
   // The command of a revival does not say what it does.
   Unseen unseen = is_ours && !Revival::of(write) ? Unseen::none : Unseen::other;
-  const auto waits = [&](Bytes key) {
-    return !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
-  };
   refs_.clear();
   for (std::size_t i = keys.first; i < write.words.size(); i += keys.step) {
     const Bytes key = write.words[i];
     refs_.push_back(journal_.add(write, key));
     if (unseen != Unseen::none || (!run.lacks && waiting_.empty())) continue;
     const Author by = author_of(run.section, write, key);
-    unseen = by.had == nullptr || waits(key)
+    unseen = by.had == nullptr || waits(write, key)
                  ? Unseen::other
                  : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
     if (unseen == Unseen::none) journal_.mark_has_seen_all();
@@ -199,7 +196,7 @@ Merge::Handling Merge::take(const Write& write, Run& run) {
   }
   // A sum that overflows must be merged.
   if (unseen == Unseen::commuting) return Handling::as_it_is_or_merged;
-  if (is_plain_set(write) && !waits(write.words[1]))
+  if (is_plain_set(write) && !waits(write, write.words[1]))
     if (const auto wins = is_latest_set(write, refs_[0], run))
       return *wins ? Handling::as_it_is : Handling::done;
   merge(write, run);
@@ -253,13 +250,13 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   const Histories::Need need{run.window.context, ref, edit.type == Type::list,
                              run.out != nullptr ? &run.out->data() : nullptr};
   if (waiting_.contains(name) &&
-      (edit.is_expiry || edit.action == Edit::Action::repair || !histories_.serves(name, need)))
+      (edit.action == Edit::Action::repair || !histories_.serves(name, need)))
     show(name, *run.out, run.taken.answers);
   (void)histories_.read(name, need);
   const KeyHistory& history = histories_.at(name);
   Findings found;
   // The expiry and the revival together leave the key as it is, so neither is applied to it.
-  if (revive(write, edit, history, run)) {
+  if (revive(write, edit, name, run)) {
     histories_.take(name, {need.from, need.before, need.list, nullptr}, write, edit, by, found);
     return histories_.release(name);
   }
@@ -269,9 +266,10 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
   if (const store::Entry* const entry = run.out->data().find(name.first, name.second);
-      answer.empty() && history.may_wait(edit, entry))
+      answer.empty() && history.may_wait(entry))
     return wait(name, entry);
   show(name, *run.out, run.taken.answers);
+  histories_.release(name);
   if (!answer.empty() && run.out->data().find(name.first, name.second) != nullptr)
     run.taken.answers.emplace_back(name.first, std::move(answer));
 }
@@ -292,7 +290,6 @@ void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   for (const std::string& cell : found.repairs) log_repair({name, cell});
   if (found.repairs_deadline) log_repair({name, std::nullopt});
   note(name, found, &out, answers);
-  histories_.release(name);
   if (const auto waited = waiting_.extract(name)) waiting_bytes_ -= waited.mapped();
 }
 
@@ -304,7 +301,10 @@ void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answ
 }
 
 void Merge::finish(Block& out, Answers& answers) {
-  while (!waiting_.empty()) show(KeyName(waiting_.begin()->first), out, answers);
+  for (const auto& [name, bytes] : std::map(waiting_)) {
+    show(name, out, answers);
+    histories_.release(name);
+  }
 }
 
 // ---- Function libraries have no keys, so their writes take effect in the order of their times.

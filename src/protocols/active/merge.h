@@ -91,8 +91,8 @@ class Merge {
   void merge(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   // merge_expiry.cc
-  std::string expiries_before(const Write& write, const Run& run) const;
-  static bool revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run);
+  std::string expiries_before(const Write& write, const Run& run);
+  bool revive(const Write& write, const Edit& edit, const KeyName& name, Run& run);
   bool has_seen_all(const Write& write, Bytes key, const Run& run) const;
   Handling take_local(const Write& write, Run& run);
   static Handling begin_anew(const Write& write, const Run& run, Handling otherwise);
@@ -101,6 +101,9 @@ class Merge {
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
   void take_function(const Write& write, Run& run);
   void wait(const KeyName& name, const store::Entry* entry);
+  bool waits(const Write& write, Bytes key) const {
+    return !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
+  }
   void show(const KeyName& name, Block& out, Answers& answers);
   void note(const KeyName& name, Findings& found, Block* out, Answers& answers);
 

@@ -9,7 +9,7 @@ namespace banyan::active {
 Merge::Handling Merge::take_local(const Write& write, Run& run) {
   if (write.keys().first == 0) return Handling::done;
   if (write.is_parking()) (void)journal_.add(write, write.words[1]);
-  if (run.out == nullptr) return Handling::done;
+  if (run.out == nullptr || waits(write, write.words[1])) return Handling::done;
   const store::Entry* const entry = run.out->data().find(write.database, write.words[1]);
   if (entry == nullptr) return Handling::as_it_is;
   const Edit edit = read_edit(write, 1);
@@ -61,27 +61,30 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
 
 // A write that ends or begins a key or field leaves what its author had not seen. If those data
 // have expired here, they must not get a new lifetime. Returns the expiries that remove them first.
-std::string Merge::expiries_before(const Write& write, const Run& run) const {
+std::string Merge::expiries_before(const Write& write, const Run& run) {
   const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
   if (!run.may_answer || !run.lacks || word == 0) return "";
   const store::Entry* const entry = run.out->data().find(write.database, write.words[word]);
   if (entry == nullptr) return "";
   const bool has_fields = type_of(*entry) == Type::hash &&
                           values::HashView(entry->body()).soonest_expiry() != kNoExpiry;
-  if (!entry->has_expiry() && !has_fields) return "";
+  const UnixMs of_key =
+      waits(write, entry->key())
+          ? histories_.at({write.database, std::string(entry->key())}).deadline_of(*entry)
+          : entry->expiry();
+  if (of_key == kNoExpiry && !has_fields) return "";
   const Edit edit = read_edit(write, word);
   // The author's clock may be slightly ahead.
   const UnixMs now = std::max(run.out->data().now(), edit.expired_at.value_or(0) + 1);
   std::string expiries;
-  const auto expire = [&](const Lifetime& lifetime) {
-    if (const UnixMs deadline = lifetime.deadline_in(entry).value_or(kNoExpiry);
-        has_passed(deadline, now))
-      expiries += lifetime.expiry_command(deadline);
+  const auto expire = [&](const Lifetime& lifetime, UnixMs deadline) {
+    if (has_passed(deadline, now)) expiries += lifetime.expiry_command(deadline);
   };
-  if (edit.begins_key || (edit.is_expiry && edit.removes_key())) expire({edit.key});
+  if (edit.begins_key || (edit.is_expiry && edit.removes_key())) expire({edit.key}, of_key);
   if (expiries.empty() && edit.type == Type::hash && (edit.begins_cells || edit.is_expiry))
-    for (const Edit::Cell& cell : edit.cells) expire({edit.key, cell.name});
-  if (waiting_.contains({write.database, std::string(edit.key)})) return "";
+    for (const Edit::Cell& cell : edit.cells)
+      expire({edit.key, cell.name},
+             Lifetime{edit.key, cell.name}.deadline_in(entry).value_or(kNoExpiry));
   return expiries.empty() || has_seen_all(write, edit.key, run) ? "" : expiries;
 }
 
@@ -93,20 +96,23 @@ bool Merge::has_seen_all(const Write& write, Bytes key, const Run& run) const {
 
 // If the write is an expiry of renewed data, this adds a revival to the answers and returns true.
 // Each revival repeats the whole value, so a large one is not revived again for the next expiry.
-bool Merge::revive(const Write& write, const Edit& edit, const KeyHistory& history, Run& run) {
+bool Merge::revive(const Write& write, const Edit& edit, const KeyName& name, Run& run) {
   constexpr std::size_t kRepeatedBytesMax = 4096, kSamples = 5;
   if (run.out == nullptr || !edit.expired_at || write.words.size() != (edit.removes_key() ? 2 : 3))
     return false;
   Data& data = run.out->data();
-  const store::Entry* const entry = data.find(write.database, edit.key);
   const Lifetime lifetime = Lifetime::of(edit);
-  const std::optional<UnixMs> deadline = lifetime.deadline_in(entry);
   const Author by = author_of(run.section, write, edit.key);
-  if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now()) ||
-      !history.is_renewed(edit, by, data.now()))
-    return false;
-  const bool is_repeated = !lifetime.field && history.is_revived_behind(by);
-  if (run.may_revive && (!is_repeated || entry->memory_bytes(kSamples) <= kRepeatedBytesMax)) {
+  if (!histories_.at(name).is_renewed(edit, by, data.now())) return false;
+  const bool is_repeated = !lifetime.field && histories_.at(name).is_revived_behind(by);
+  const store::Entry* entry = data.find(write.database, edit.key);
+  const bool is_too_large = is_repeated && entry != nullptr && !entry->is_expired(data.now()) &&
+                            entry->memory_bytes(kSamples) > kRepeatedBytesMax;
+  if (!is_too_large && waiting_.contains(name)) show(name, *run.out, run.taken.answers);
+  entry = data.find(write.database, edit.key);
+  const std::optional<UnixMs> deadline = lifetime.deadline_in(entry);
+  if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now())) return false;
+  if (run.may_revive && !is_too_large) {
     run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
     return true;
   }

@@ -72,7 +72,8 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
                                             bool knows_key, bool is_shown) {
   const auto remove_seen = [&](auto entry) {
     const auto is_seen = [&](const Kept& kept) {
-      return by.has_seen(kept.dot) || (kept.is_revived && edit.action != Edit::Action::put);
+      return by.has_seen(kept.dot) || (kept.is_revived && edit.action != Edit::Action::put) ||
+             (unswept_ && unswept_->has(kept.dot));
     };
     // The removal may uncover another entry with the same ID.
     if (std::erase_if(entry->second, is_seen) > 0 && !entry->second.empty() && !is_shown)
@@ -123,7 +124,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
         conflict = {
             .cell = text_of(id), .lost = fields_of(lost.command), .site = std::string(lost.site)};
     entries_[id].push_back(added);
-    if (!is_shown) ++new_entries_;
+    if (!is_shown) ++new_entries_, last_new_ = std::max(last_new_, id);
     additions_.emplace_back(by.dot, id);
   }
   return conflict;
@@ -146,8 +147,9 @@ void StreamHistory::revive(const Write& write, const Edit& edit, const Author& b
     return void(take(write, edit, by, true, is_shown));
   if (!is_last_id && edit.action != Edit::Action::put) return;
   const Id id = stream_id_in(write.words[2]);
+  sweep();
   additions_.emplace_back(by.dot, id);
-  is_made_ = is_made_ || !is_shown;
+  if (!is_shown) is_made_ = true, last_new_ = std::max(last_new_, id);
   const auto known = entries_.find(id);
   if (!is_shown && (known == entries_.end() || known->second.size() > 1 ||
                     (!is_last_id && fields_of(known->second[0].command) != fields_of(write.raw))))
@@ -158,19 +160,26 @@ void StreamHistory::revive(const Write& write, const Edit& edit, const Author& b
   entries_[id].push_back({by.dot, write.raw, by.site, true});
 }
 
-void StreamHistory::remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown) {
-  const auto is_gone = [&](const Kept& kept) { return is_removed(kept.dot); };
+void StreamHistory::remove(const Removed& removed, bool is_shown) {
+  (unswept_ ? *unswept_ : unswept_.emplace()).add(removed);
+  for (auto& [name, group] : groups_) group.remove(removed, is_shown);
+  is_removed_ = is_removed_ || !is_shown;
+}
+
+void StreamHistory::sweep() {
+  const std::optional<Removed> removed = std::exchange(unswept_, std::nullopt);
+  if (!removed) return;
+  const auto is_gone = [&](const Kept& kept) { return removed->has(kept.dot); };
   for (auto& [id, values] : entries_) std::erase_if(values, is_gone);
   std::erase_if(entries_, [](const auto& entry) { return entry.second.empty(); });
-  std::erase_if(additions_, [&](const auto& addition) { return is_removed(addition.first); });
+  std::erase_if(additions_, [&](const auto& addition) { return removed->has(addition.first); });
   std::erase_if(last_ids_, is_gone);
-  for (auto& [name, group] : groups_) group.remove_if(is_removed, is_shown);
-  is_removed_ = is_removed_ || !is_shown;
 }
 
 // ---- The stream in the keyspace.
 
 std::string StreamHistory::show(const KeyPlace& place) {
+  sweep();
   if (std::exchange(is_removed_, false)) {
     make_anew(place);
   } else {
@@ -184,7 +193,7 @@ std::string StreamHistory::show(const KeyPlace& place) {
   changed_.clear();
   is_made_ = false;
   new_entries_ = 0;
-  trimmed_below_ = {};
+  trimmed_below_ = last_new_ = {};
   new_last_ids_.clear();
   return answer;
 }
@@ -222,14 +231,10 @@ void StreamHistory::show_removals(const KeyPlace& place) {
 
 void StreamHistory::show_entries(const KeyPlace& place) {
   std::map<Id, std::string> commands;
-  Id last;  // includes the IDs of entries that were deleted again
+  const Id last = last_new_;  // its entry may have been deleted again
   for (const Id id : changed_)
     if (const auto entry = entries_.find(id); entry != entries_.end())
       commands[id] = std::ranges::max(entry->second, {}, &Kept::dot).command;
-  for (auto addition = additions_.rbegin(); addition != additions_.rend(); ++addition) {
-    if (!changed_.contains(addition->second) && !addition->second.is_zero()) break;
-    last = std::max(last, addition->second);
-  }
   const StreamValue* stream = place.stream();
   const std::map<Id, std::string> added = commands;
   StreamValue::Counters counters = stream != nullptr ? stream->counters() : StreamValue::Counters();

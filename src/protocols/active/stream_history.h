@@ -21,10 +21,9 @@ class StreamHistory {
   // Takes one of the commands of a revival (expiry.h). Its entries give way to the deletions and
   // trims that are concurrent with it.
   void revive(const Write& write, const Edit& edit, const Author& by, bool is_shown);
-  // Removes the matching writes, together with everything that is at rest.
-  void remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown);
+  void remove(const Removed& removed, bool is_shown);  // also removes all that is at rest
 
-  bool exists() const { return !additions_.empty(); }
+  bool exists() { return sweep(), !additions_.empty(); }
   // Updates, creates or deletes the stream in the keyspace so that it matches the history. Returns
   // the commands that this site must write in response.
   std::string show(const KeyPlace& place);
@@ -38,6 +37,7 @@ class StreamHistory {
   };
 
   bool is_deleted(Id id, const Author& unseen_by) const;
+  void sweep();
   void make_anew(const KeyPlace& place);
   void show_removals(const KeyPlace& place);
   void show_entries(const KeyPlace& place);
@@ -51,6 +51,7 @@ class StreamHistory {
   // ID.
   std::optional<std::pair<Author, Id>> trim_;
   std::map<Id, Seen> deletions_;
+  std::optional<Removed> unswept_;
   // For each writer, the trims that no later one has exceeded.
   std::map<Writer, std::vector<std::pair<Dot, Id>>> trims_;
 
@@ -58,7 +59,7 @@ class StreamHistory {
   bool is_removed_ = false, is_made_ = false;
   std::set<Id> changed_;
   std::uint64_t new_entries_ = 0;  // includes entries that were deleted again
-  Id trimmed_below_;
+  Id trimmed_below_, last_new_;
   std::vector<Bytes> new_last_ids_;
 };
 
