@@ -1,46 +1,11 @@
 // An expiry never deletes what another site has renewed, and what nobody has renewed stays away.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <ranges>
-
-#include "base/number.h"
-#include "base/seeds_for_test.h"
-#include "protocols/active/site_for_test.h"
-#include "protocols/active/writes_for_test.h"
+#include "protocols/active/stories_for_test.h"
 
 namespace banyan::active {
 namespace {
-
-// The value of a key, without the times of its deadlines.
-std::string value_of(TestSite& site, const std::string& key) {
-  const std::map<std::string, std::string> content = site.content();
-  const auto found = content.find(key);
-  if (found == content.end()) return "";
-  std::string text;
-  const std::vector<TestWords> parts = commands_in(found->second);
-  for (const std::string& part : parts.empty() ? TestWords() : parts[0])
-    if (!part.contains("until:")) text += (text.empty() ? "" : " ") + part;
-  return text;
-}
-
-// Steps are separated by |, and begin with the letter of a site. "a<b" passes the writes of b to a,
-// "a!" deletes the expired data of a, and "+100" lets 100 ms pass.
-void play(TestSites& sites, Bytes steps) {
-  for (const auto range : std::views::split(steps, Bytes(" | "))) {
-    const Bytes step(range);
-    sites.advance(step[0] == '+' ? *parse_int(step.substr(1)) : 1);
-    if (step[0] == '+') continue;
-    TestSite& site = sites[static_cast<std::size_t>(step[0] - 'a')];
-    if (step[1] == '<') (void)site.take(sites[static_cast<std::size_t>(step[2] - 'a')]);
-    if (step[1] == '!') site.expire();
-    if (step[1] != ' ') continue;
-    for (const TestWords& words : commands_in(step.substr(2)))
-      EXPECT_FALSE(site.call(words).starts_with('-')) << step;
-  }
-}
 
 struct ExpiryStory {
   Bytes shared, steps, outcome;
@@ -80,6 +45,14 @@ constexpr ExpiryStory kExpiryStories[] = {
     {"SET k v", "a PEXPIRE k 900 | +200 | b! | b EXPIRE k 5; GETEX k PERSIST; EXPIRE k 0 NX", "v"},
     {"JSON.SET k $ 1", "a PEXPIRE k 900 | +200 | b! | b JSON.DEL k", ""},
     {"SADD k x y", "a PEXPIRE k 900 | +200 | b! | b SREM k x", "y"},
+    {"SADD k x y", "a PEXPIRE k 900 | +200 | b! | b SADD k z; SREM k x", "y z"},
+    {"XADD k 1-1 f x", "a PEXPIRE k 900 | +200 | b! | b XADD k 2-1 f z; XDEL k 1-1", "2-1=z"},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b SET k w PXAT 1", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b SET k w PXAT 1 GET", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b SET k w PXAT 1 XX; COPY none k", "v"},
+    {"SADD k x", "a PEXPIRE k 900 | +200 | b! | b SINTERSTORE k none", ""},
+    {"RPUSH k x", "a PEXPIRE k 900 | +200 | b! | b SORT none STORE k", ""},
+    {"SET k v", "a PEXPIRE k 900 | +200 | b! | b BITOP OR k none", ""},
     {"HSET k f 1 g 2", "a PEXPIRE k 900 | +200 | b! | b HGETDEL k FIELDS 1 f", "g=2"},
     {"HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f",
      "a PERSIST k; HPERSIST k FIELDS 1 f | +60 | b! | b HPEXPIRE k 0 FIELDS 1 f", "g=2"},
@@ -120,6 +93,13 @@ constexpr ExpiryStory kExpiryStories[] = {
      "f=1 g=1"},
     // Both have created the key, and only one knows of the other's data.
     {"DEL k", "a SADD k x | b SADD k y; PEXPIRE k 50 | a<b | a PEXPIRE k 900 | +200 | b!", "x y"},
+    // Site a has merged the two in time, and c receives the longer lifetime too late.
+    {"DEL k", "a SADD k x; PEXPIRE k 50 | b SADD k y; PEXPIRE k 900 | c<a | a<b | +200 | c! | c<b",
+     "x y"},
+    {"DEL k",
+     "a SADD k x; PEXPIRE k 50 | b SADD k y; PEXPIRE k 900 | c<a | c SADD k z | a<b | +200 | c<b",
+     "x y z"},
+    {"DEL k", "a SADD k x; PEXPIRE k 50 | b SADD k y; PEXPIRE k 900 | c<a | +200 | c<b", "y"},
 };
 
 TEST(Expiry, data_live_exactly_if_a_site_that_had_them_has_renewed_them) {
@@ -136,7 +116,7 @@ TEST(Expiry, data_live_exactly_if_a_site_that_had_them_has_renewed_them) {
 }
 
 // Site b has dropped the key. Each site copies the other once, with and without b's writes in b's
-// journal. If those are gone, a value that b has begun anew needs the last resort.
+// journal. If those are gone, a value that b has begun anew or removed is set aside.
 TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
   constexpr ExpiryStory kCopied[] = {
       {"HSET k f 3 g 2", "a HINCRBY k f 1; PEXPIRE k 900 | +200 | b!", "f=4 g=2"},
@@ -167,11 +147,46 @@ TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
       if (way == 2) source.maintain(0);
       copier.copy(source);
       ASSERT_TRUE(sites.settle() && sites.agree());
-      if (way == 2 && story.steps.contains("+200 | b ") && !story.outcome.empty())
-        EXPECT_NE(copier.dropped, "");
-      else
-        EXPECT_EQ(value_of(sites[0], "k") + copier.dropped, story.outcome);
+      const bool is_set_aside = way == 2 && story.steps.contains("+200 | b ");
+      EXPECT_EQ(!copier.dropped.empty(), is_set_aside);
+      if (is_set_aside && !story.outcome.empty()) continue;
+      EXPECT_EQ(value_of(sites[0], "k"), story.outcome);
     }
+}
+
+// Only traces are left of what the clients of b did after their copy had expired.
+TEST(Expiry, an_overflow_neither_loses_a_renewal_nor_undoes_a_deletion_in_silence) {
+  constexpr Bytes kField = "a PERSIST k; HPEXPIRE k 900 FIELDS 1 f | +60 | b! | ";
+  constexpr Bytes kWithField = "HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f";
+  const std::string kDeleted = fmt::format("{}b DEL k", kField),
+                    kRemoved = fmt::format("{}b HDEL k f", kField);
+  TestSites sites(2, true);
+  for (const ExpiryStory& story :
+       {ExpiryStory{"SADD k x y", "a PEXPIRE k 900 | +200 | b! | b SREM k z", "x y"},
+        {"RPUSH k x", "a PEXPIRE k 900 | +200 | b! | b RPUSH k y; RPOP k", ""},
+        {kWithField, kDeleted, ""},
+        {kWithField, kRemoved, "f=1 g=2"}}) {
+    SCOPED_TRACE(story.steps);
+    for (TestSite& site : sites) site.start();
+    play(sites, fmt::format("a {}; PEXPIRE k 100", story.shared));
+    ASSERT_TRUE(sites.settle());
+    play(sites, story.steps);
+    sites[1].maintain(0);
+    sites[0].copy(sites[1]);
+    ASSERT_TRUE(sites.settle() && sites.agree());
+    EXPECT_EQ(value_of(sites[0], "k"), story.outcome);
+    EXPECT_EQ(sites[0].conflicts.size(), 1U);
+    EXPECT_EQ(sites[0].dropped.empty(), !story.outcome.empty());
+  }
+}
+
+TEST(Expiry, renewed_data_are_listed_if_the_key_in_their_place_is_renamed) {
+  TestSites sites(2);
+  play(sites, "a RPUSH k x; PEXPIRE k 100 | b<a | a PERSIST k | +200 | b RPUSH k y; RENAME k o");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(value_of(sites[0], "k") + "/" + value_of(sites[0], "o"), "/y");
+  ASSERT_EQ(sites[0].conflicts.size(), 1U);
+  EXPECT_EQ(sites[0].conflicts[0].key, "k");
 }
 
 // Site a has merged the removal with the addition of b, and then copies b, which lacks the removal.
@@ -277,137 +292,6 @@ TEST(Expiry, nothing_is_revived_beside_a_site_that_would_ignore_it) {
   EXPECT_EQ(value_of(sites[0], "k") + sites[0].dropped, "[v until:1700000000903]");
 }
 
-// ---- Random histories.
-
-class RandomExpiries {
- public:
-  RandomExpiries(TestSites& sites, std::uint64_t seed, bool is_told)
-      : sites_(sites), rng_(seed), is_told_(is_told) {
-    for (TestSite& site : sites) {
-      site.start();
-      site.clock() = 1'700'000'000'000;
-    }
-  }
-
-  // Any writes, with short lifetimes. Returns what has happened if the sites do not agree.
-  std::string disagreement(unsigned family, int steps) {
-    const std::string key = "k" + std::to_string(family);
-    for (TestSite& site : sites_) site.clock() += rng_.between(0, 100);
-    for (int step = 0; step < steps; ++step) {
-      const std::size_t site = rng_.below(sites_.size());
-      if (operate(site)) continue;
-      if (rng_.chance(0.7)) call(site, draw_write(rng_, family, "k"));
-      const std::string lifetime = std::to_string(rng_.chance(0.6) ? rng_.below(150) + 1 : 900);
-      if (rng_.chance(0.5)) call(site, {"PEXPIRE", key, lifetime});
-      if (rng_.chance(0.2)) call(site, {"HPEXPIRE", key, lifetime, "FIELDS", "2", "0", "1"});
-    }
-    // Clocks that differ would hide different keys.
-    const UnixMs latest = std::ranges::max(sites_ | std::views::transform(&TestSite::clock));
-    for (TestSite& site : sites_) site.clock() = latest;
-    return sites_.settle() && sites_.agree() ? "" : story();
-  }
-
-  // One site renews a key all the time. It must end like a key without a lifetime that has got the
-  // same writes. `adds` has # for a new element, and `removes` for an element that the site has.
-  std::string difference(Bytes adds, Bytes removes, int steps) {
-    const bool is_of_field = adds == "HINCRBYFLOAT f #";
-    const auto renew = [&](const std::string& lifetime, const std::string& condition = "") {
-      TestWords words{is_of_field ? "HPEXPIRE" : "PEXPIRE", "k", lifetime};
-      if (!condition.empty()) words.push_back(condition);
-      if (is_of_field) words.insert(words.end(), {"FIELDS", "1", "f"});
-      return words;
-    };
-    for (const char* const key : {"k", "twin"}) call(0, command(adds, key, "1000"));
-    call(0, renew("100"));
-    sites_.exchange();
-    std::vector<std::string> removed;
-    for (int step = 0; step < steps; ++step) {
-      (void)sites_[0].call(renew("100"));
-      const std::size_t site = rng_.below(sites_.size());
-      if (operate(site)) continue;
-      const bool is_removal = !removes.empty() && rng_.chance(0.3);
-      const std::string element =
-          std::to_string(1001 + (is_removal ? rng_.between(0, step) : step));
-      if (!is_removal)
-        for (const char* const key : {"k", "twin"}) call(site, command(adds, key, element));
-      else if (has(site, element) && call(site, command(removes, "k", element)) != ":0\r\n")
-        removed.push_back(element);
-      call(site, renew("60", "NX"));
-    }
-    call(0, renew("999999"));
-    sites_.exchange();
-    for (const std::string& element : removed) call(0, command(removes, "twin", element));
-    const bool is_same = sites_.settle() && sites_.agree() &&
-                         value_of(sites_[0], "k") == value_of(sites_[0], "twin");
-    return is_same ? "" : story();
-  }
-
- private:
-  bool has(std::size_t site, const std::string& element) {
-    return sites_[site].call({"EXISTS", "k"}) != ":0\r\n" &&
-           value_of(sites_[site], "k").contains(element);
-  }
-
-  static TestWords command(Bytes text, const std::string& key, const std::string& element) {
-    TestWords words = commands_in(text)[0];
-    words.insert(words.begin() + 1, key);
-    std::ranges::replace(words, std::string("#"), element);
-    return words;
-  }
-
-  std::string call(std::size_t site, const TestWords& words) {
-    std::string reply = sites_[site].call(words);
-    tell(site, fmt::format("{}", fmt::join(words, " ")));
-    return reply;
-  }
-
-  // Returns false if the step is for a write.
-  bool operate(std::size_t number) {
-    TestSite& site = sites_[number];
-    sites_.advance(rng_.between(1, 50));
-    const std::uint64_t what = rng_.below(20);
-    if (what < 7) return false;
-    if (what < 14) {
-      const std::size_t other = (number + 1 + rng_.below(sites_.size() - 1)) % sites_.size();
-      (void)site.take(sites_[other], rng_.chance(0.5) ? SIZE_MAX : rng_.below(3) + 1);
-      EXPECT_EQ(site.verdict, Site::TakeResult::taken);
-      tell(number, fmt::format("takes of {}", other));
-    } else {
-      what < 17 ? site.expire() : what < 19 ? site.maintain() : site.fail_over();
-      tell(number, what < 17 ? "expires" : what < 19 ? "trims" : "fails over");
-    }
-    return true;
-  }
-
-  void tell(std::size_t site, Bytes what) {
-    if (!is_told_) return;
-    story_ += fmt::format("{} {}: {}   -> {}\n", sites_[site].clock() % 100'000, site, what,
-                          fmt::join(sites_[site].content() | std::views::values, "; "));
-  }
-  std::string story() {
-    for (std::size_t site = 0; site < sites_.size(); ++site) tell(site, "in the end");
-    return story_ + "The end is wrong.";
-  }
-
-  TestSites& sites_;
-  Rng rng_;
-  const bool is_told_;  // the story is slow to write
-  std::string story_;
-};
-
-// Returns the shortest story that fails.
-std::string search(TestSites& sites, const std::function<std::string(RandomExpiries, int)>& run) {
-  std::string shortest;
-  for (const std::uint64_t seed :
-       seeds_for_test(std::getenv("BANYAN_SOAK") != nullptr ? 1500 : 20)) {
-    const auto steps = static_cast<int>(8 + seed % 15 * 5);
-    if (run({sites, seed, false}, steps).empty()) continue;
-    const std::string story = run({sites, seed, true}, steps);
-    if (shortest.empty() || story.size() < shortest.size()) shortest = story;
-  }
-  return shortest;
-}
-
 TEST(Expiry, a_removal_outlasts_a_time_in_which_the_key_has_another_type) {
   TestSites sites(3, true);
   for (TestSite& site : sites) site.start();
@@ -416,34 +300,6 @@ TEST(Expiry, a_removal_outlasts_a_time_in_which_the_key_has_another_type) {
        "c ZADD k 3 too; ZREM k gone | +25 | a SADD k other");
   ASSERT_TRUE(sites.settle() && sites.agree());
   EXPECT_EQ(value_of(sites[2], "k"), "kept=2 too=3");
-}
-
-TEST(Expiry, sites_agree_whatever_expires_and_is_renewed) {
-  for (const unsigned count : {2U, 3U, 4U}) {
-    TestSites sites(count);
-    for (unsigned family = 0; family < kTestFamilies; ++family) {
-      const std::string shortest = search(
-          sites, [&](RandomExpiries each, int steps) { return each.disagreement(family, steps); });
-      EXPECT_TRUE(shortest.empty()) << count << " sites:\n" << shortest;
-    }
-  }
-}
-
-TEST(Expiry, a_key_that_is_always_renewed_ends_like_one_without_a_lifetime) {
-  constexpr std::pair<Bytes, Bytes> kKinds[] = {{"HINCRBYFLOAT f #", ""}, {"INCRBY #", ""},
-                                                {"HINCRBY f #", ""},      {"HSET # v", "HDEL #"},
-                                                {"SADD #", "SREM #"},     {"ZINCRBY # m", ""},
-                                                {"ZADD 1 #", "ZREM #"},   {"RPUSH #", "LREM 1 #"},
-                                                {"LPUSH #", "LREM 1 #"},  {"XADD # f v", "XDEL #"}};
-  for (const unsigned count : {2U, 3U, 4U}) {
-    TestSites sites(count);
-    for (const auto& kind : kKinds) {
-      const std::string shortest = search(sites, [&](RandomExpiries each, int steps) {
-        return each.difference(kind.first, kind.second, steps);
-      });
-      EXPECT_TRUE(shortest.empty()) << count << " sites:\n" << shortest;
-    }
-  }
 }
 
 }  // namespace

@@ -14,11 +14,11 @@ std::vector<Edit> edits_of(const Write& write, Bytes key) {
 
 std::optional<Bytes> site_of_last(const Journal& journal, unsigned database, Bytes key,
                                   const std::function<bool(const Edit&)>& is_such,
-                                  const Progress& known, int writes_max) {
+                                  const Progress& known, int writes_max, Bytes only_site) {
   for (Journal::Ref ref = journal.last_of(database, key); writes_max-- > 0 && journal.is_kept(ref);
        ref = journal.before(ref))
     if (const Section section = journal.at(journal.number_of(ref));
-        !section.is_in(known) &&
+        (only_site.empty() || section.site == only_site) && !section.is_in(known) &&
         std::ranges::any_of(edits_of(*journal.writes_from(ref, database).next(), key), is_such))
       return section.site;
   return std::nullopt;

@@ -22,7 +22,8 @@ std::vector<Edit> edits_of(const Write& write, Bytes key);
 // Returns the site of the last such write to the key that `known` lacks, among those in the index.
 std::optional<Bytes> site_of_last(const Journal& journal, unsigned database, Bytes key,
                                   const std::function<bool(const Edit&)>& is_such,
-                                  const Progress& known = {}, int writes_max = 1024);
+                                  const Progress& known = {}, int writes_max = 1024,
+                                  Bytes only_site = {});
 Author author_of(const Section& section, const Write& write, Bytes key);
 
 class Histories {
@@ -35,6 +36,7 @@ class Histories {
     bool list = false;
     Data* data = nullptr;  // null on a replica
   };
+  Bytes site() const { return site_; }
   bool has(const KeyName& name) const { return kept_.contains(name); }
   KeyHistory& at(const KeyName& name) { return kept_.at(name).history; }
   std::size_t length(const KeyName& name) const { return kept_.at(name).writes; }

@@ -90,8 +90,11 @@ void Renewals::set_deadline(const Author& by, UnixMs deadline) {
 }
 
 // If the data have several origins, those that the expiry removes may have arrived only after their
-// deadline, and have been renewed by accident with the others. Only then do the clocks decide.
-bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now) const {
+// deadline, and have been renewed by accident with the others. Only then do the clocks decide. Data
+// that this site has begun were merged in time, or it would have ended them.
+bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now, const Seen& own) const {
+  const bool holds_own = std::ranges::any_of(
+      beginnings_, [&](const Dot& dot) { return own.of(dot.writer) != 0 && had_seen(by, dot); });
   const auto is_seen = [&](const Origin& origin) { return had_seen(by, origin.beginning); };
   const auto is_in_time = [&](const Origin& origin) {
     return is_seen(origin) && !has_passed(deadline, origin.renewed);
@@ -100,7 +103,7 @@ bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now) const {
     return !had_seen(by, each.by.dot) && !had_seen(each.by, by.dot) &&
            !has_passed(each.deadline, now) &&
            (each.deadline == kNoExpiry || each.deadline > deadline) &&
-           (std::ranges::all_of(each.origins, is_seen) ||
+           (holds_own || std::ranges::all_of(each.origins, is_seen) ||
             std::ranges::any_of(each.origins, is_in_time));
   });
 }
@@ -111,10 +114,10 @@ bool Renewals::outlive(const Author& by, UnixMs deadline, UnixMs now) const {
 bool KeyHistory::is_renewed(const Edit& expiry, const Author& by, UnixMs now) const {
   const UnixMs deadline = expiry.expired_at.value_or(kNoExpiry);
   const auto outlives = [&](const auto& cell) {
-    return cell.second.renewals.outlive(by, deadline, now);
+    return cell.second.renewals.outlive(by, deadline, now, own_additions_);
   };
   if (expiry.removes_key())
-    return renewals_.outlive(by, deadline, now) ||
+    return renewals_.outlive(by, deadline, now, own_additions_) ||
            (type_ == Type::hash && !is_revived_behind(by) && std::ranges::any_of(cells_, outlives));
   const auto cell = cells_.find(expiry.cells[0].name);
   return cell != cells_.end() && outlives(*cell);
@@ -202,10 +205,12 @@ void KeyHistory::revive_cells(const Write& write, const Edit& edit, const Author
   }
 }
 
-// A client that replaces revived data had taken them for missing, so that is a conflict.
+// A client that replaces revived data, or removes a key that was begun in their place, had taken
+// them for missing. That is a conflict.
 void KeyHistory::end_revivals(const Edit& removal, const Author& by, Findings& found) {
   if (removal.is_by_client()) client_removals_.add(by.dot);
-  if (removal.begins_key && is_revived_behind(by)) {
+  if ((removal.begins_key || (removal.is_by_client() && beginnings_.of(by.dot.writer) != 0)) &&
+      is_revived_behind(by)) {
     const auto cell = cells_.find({});
     const bool is_string = type_ == Type::string && cell != cells_.end();
     const Revived lost = is_string && !cell->second.revivals.empty()

@@ -69,15 +69,28 @@ bool ends_at_once(const Call& call) {
   return *time <= (unit.ends_with("at") ? call.now() / unit_ms : 0);
 }
 
+// Returns the index of a key that the command overwrites with a result that may be nothing, or 0.
+std::size_t overwritten_word(const Call& call) {
+  const Bytes name = call.spec.name;
+  const auto has = [&](Bytes word) { return find_word(call, word) != 0; };
+  if (name == "set") return (has("exat") || has("pxat")) && call.size() == (has("get") ? 6 : 5);
+  if (name.ends_with("store")) return name != "restore" || has("replace");
+  if (name == "sort" || name.starts_with("georadius"))
+    return has("store") ? find_word(call, "store") + 1 : 0;
+  return name == "bitop" ? 2 : 0;
+}
+
 // Returns what the command deletes if it exists, or nothing if that depends on its value.
 Command deletion_in(const Call& call) {
   const Bytes name = call.spec.name;
   if (is_among(name, " del unlink hdel srem zrem vrem xdel "))
     return {call.words.begin(), call.words.end()};
-  const bool deletes = name.starts_with("json.")
-                           ? call.size() == 2 || call.arg(2) == "$" || call.arg(2) == "."
-                       : name == "delex" ? call.size() == 2
-                                         : name.ends_with("getdel") || ends_at_once(call);
+  if (const std::size_t word = overwritten_word(call); word != 0 && word < call.size())
+    return {"DEL", call.arg(word)};
+  const bool deletes =
+      name.starts_with("json.") ? call.size() == 2 || call.arg(2) == "$" || call.arg(2) == "."
+      : name == "delex"         ? call.size() == 2
+                        : name.ends_with("getdel") || (name.contains("ex") && ends_at_once(call));
   if (!deletes) return {};
   if (!name.starts_with('h')) return {"DEL", call.arg(1)};
   Command words{"HDEL", call.arg(1)};
@@ -131,10 +144,12 @@ LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
       .writes = writes,
       .sets_string = sets,
       .may_create = writes && adds && !sets,
-      .may_delete = is_among(
-          spec.name,
-          " del delex expire expireat getdel getex hdel hexpire hexpireat hgetdel hgetex hpexpire"
-          " hpexpireat json.del json.forget pexpire pexpireat srem unlink vrem xdel zrem ")};
+      .may_delete =
+          spec.name.ends_with("store") ||
+          is_among(spec.name,
+                   " bitop del delex expire expireat georadius georadiusbymember getdel getex hdel"
+                   " hexpire hexpireat hgetdel hgetex hpexpire hpexpireat json.del json.forget"
+                   " pexpire pexpireat set sort srem unlink vrem xdel zrem ")};
 }
 
 LifetimeLog::Scope::Scope(const LifetimeLog& log, Call& call, Traits traits)
@@ -169,11 +184,11 @@ void LifetimeLog::Scope::log_deletion() {
   const bool has_changed = effects.dirty() > 0, is_of_fields = call_.spec.name.starts_with('h');
   const bool has_met_expired = !has_changed && effects.count() > 0;
   if (!(log_.horizon.may_lack_keys || may_be_parked_ || has_met_expired) ||
-      (has_changed && (!is_of_fields || call_.spec.name == "hdel")) ||
-      (!is_of_fields && call_.db.peek(call_.key()) != nullptr))
+      (has_changed && (!is_of_fields || call_.spec.name == "hdel")))
     return;
   const Command words = deletion_in(call_);
-  if (words.empty()) return;
+  if (words.empty() || (words[0] == "DEL" && call_.db.peek(call_.db.key(words[1])) != nullptr))
+    return;
   const std::string logged = take_logged(call_);
   effects.instead(words);
   effects.instead_encoded(logged);

@@ -2,8 +2,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "protocols/active/site_for_test.h"
-#include "protocols/active/writes_for_test.h"
+#include "protocols/active/stories_for_test.h"
 
 namespace banyan::active {
 namespace {
@@ -40,6 +39,27 @@ TEST(LongMerge, steps_grow_with_the_size_of_a_key_and_not_with_its_history) {
   TestSites sites(2);
   write_apart(sites, "RPUSH k #", 2000);
   EXPECT_GT(waiting_after_one_section(sites), 2000 * Bytes("$4..1000..").size() / 2);
+}
+
+// The commands that both sites run to merge these writes. The key exists, and has a lifetime.
+std::size_t commands_of_merge(Bytes first, Bytes in_a, Bytes in_b, std::size_t times) {
+  TestSites sites(2);
+  play(sites, fmt::format("a {}; PEXPIRE k 100 | b<a | a EXPIRE k 86400", first));
+  for (std::size_t i = 0; i < times; ++i) play(sites, fmt::format("a {} | b {} | +5", in_a, in_b));
+  const std::size_t before = sites[0].commands_run + sites[1].commands_run;
+  EXPECT_TRUE(sites.settle() && sites.agree());
+  return sites[0].commands_run + sites[1].commands_run - before;
+}
+
+TEST(LongMerge, removals_do_not_each_rebuild_the_key) {
+  constexpr std::array<Bytes, 3> kOutages[] = {
+      {"SET k v", "SET k v EX 86400", "APPEND k x; EXPIRE k 86400"},
+      {"SET k v", "SET k v; DEL k", "APPEND k x; EXPIRE k 86400"},
+      {"XADD k * f v", "XADD k * field a-value-of-some-length", "XADD k * f v; PEXPIRE k 1"}};
+  for (const auto& [first, in_a, in_b] : kOutages)
+    EXPECT_LT(commands_of_merge(first, in_a, in_b, 2000),
+              12 * commands_of_merge(first, in_a, in_b, 200))
+        << in_a;
 }
 
 TEST(LongMerge, pushes_keep_their_order_when_they_arrive_in_many_steps) {

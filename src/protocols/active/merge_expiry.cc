@@ -59,8 +59,9 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
   return has_removed ? (out.run_all(write.database, write.raw), Handling::done) : otherwise;
 }
 
-// A write that ends or begins a key or field leaves what its author had not seen. If those data
-// have expired here, they must not get a new lifetime. Returns the expiries that remove them first.
+// A write that ends or begins a key or field leaves what its author had not seen. If this site has
+// added such data, and they have expired, they must not get a new lifetime. Returns the expiries
+// that remove them first. The data of other sites are left to those, which may have merged in time.
 std::string Merge::expiries_before(const Write& write, const Run& run) {
   const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
   if (!run.may_answer || !run.lacks || word == 0) return "";
@@ -85,7 +86,10 @@ std::string Merge::expiries_before(const Write& write, const Run& run) {
     for (const Edit::Cell& cell : edit.cells)
       expire({edit.key, cell.name},
              Lifetime{edit.key, cell.name}.deadline_in(entry).value_or(kNoExpiry));
-  return expiries.empty() || has_seen_all(write, edit.key, run) ? "" : expiries;
+  return !expiries.empty() && site_of_last(journal_, write.database, edit.key, &Edit::is_addition,
+                                           *run.section.had, 1024, histories_.site())
+             ? expiries
+             : "";
 }
 
 bool Merge::has_seen_all(const Write& write, Bytes key, const Run& run) const {

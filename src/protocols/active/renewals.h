@@ -27,8 +27,8 @@ class Renewals {
   void remove_if(const std::function<bool(const Dot&)>& is_removed);
 
   // Returns true if the data outlive an expiry of this author, which names this deadline, and
-  // are still alive at `now`.
-  bool outlive(const Author& by, UnixMs deadline, UnixMs now) const;
+  // are still alive at `now`. `own` are the additions of this site.
+  bool outlive(const Author& by, UnixMs deadline, UnixMs now, const Seen& own) const;
 
  private:
   struct Origin {

@@ -251,7 +251,9 @@ Traces::Times Traces::find(const Progress& known, Slot slot, unsigned database, 
       for (Time* const time : {&times.key, &times.change}) raise(*time, old->second.last.dot);
     const auto found = keys->second.find(name_hash(key, owner) + writer);
     if (found == keys->second.end()) continue;
-    raise(times.key, found->second.last.dot);
+    const Record& last = found->second.last;
+    raise(times.key, last.dot);
+    if (last.kind == Kind::remove_key && !known.at(slot)->has(last.dot)) times.is_deleted = true;
     const auto trace = found->second.cells.find(cell_hash(cell));
     if (trace == found->second.cells.end()) continue;
     raise(times.put, trace->second.put);

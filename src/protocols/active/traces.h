@@ -36,6 +36,7 @@ class Traces {
   // The times of the last writes to a key and to one of its cells; 0 if there was none.
   struct Times {
     Time key = 0, put = 0, change = 0;
+    bool is_deleted = false;  // the last write of some writer has removed the key
   };
   // Only the writes that `known` lacks are considered. This unpacks the records of the slot, which
   // takes ten times the memory from then on.

@@ -26,6 +26,7 @@ class KeyReplay {
     drop_expired_fields(key_, entry(), data_.now());
     const LostFields lost = find_lost_fields(key_, entry(), data_.now());
     loses_ours_ = lost.has_conflict;
+    if (!lost.commands.empty()) report_return();
     if (!choose_steps()) return false;
     if (!removal_ && steps_.empty()) return true;
     begin(removal_ ? *removal_ : steps_[0]);
@@ -94,6 +95,7 @@ class KeyReplay {
     if ((key_.has_trimmed_rival || key_.untraced_until != 0) && entry() != nullptr) return false;
     const std::string theirs = entry() != nullptr ? whole_commands(name_, entry()) : "";
     const UnixMs their_deadline = entry() != nullptr ? entry()->expiry() : kNoExpiry;
+    report_return();
     steps_ = their_other_writes(key_);
     removal_ = renewal;
     key_.is_whole = true;
@@ -105,6 +107,12 @@ class KeyReplay {
       write({"PEXPIREAT", name_, std::to_string(their_deadline), "GT"});
     if (loses_theirs_ && !theirs.empty()) out_.set_aside(database_, theirs);
     return true;
+  }
+
+  // Traces do not say whether a client of theirs has deleted a part of the data that return.
+  void report_return() {
+    if (key_.has_trimmed_rival)
+      data_.on_conflict({Conflict::Kind::uncertain, database_, std::string(name_)});
   }
 
   // Takes the last removal of the key, and drops the steps before it.
@@ -256,7 +264,7 @@ class KeyReplay {
   bool set_deadline(const Parsed& parsed, const Step& step) {
     // A site that had forgotten this one has deleted expired keys without waiting for renewals.
     if (entry() == nullptr)
-      return !key_.exists || (key_.untraced_until < step.dot.time &&
+      return !key_.exists || (key_.untraced_until < step.dot.time && !key_.has_trimmed_rival &&
                               (key_.theirs.empty() || !is_expiry_of_key(key_.theirs.back())));
     const UnixMs ours = *parsed.edit.deadline;
     if (their_deadline_ && !removal_ && ours != kNoExpiry &&

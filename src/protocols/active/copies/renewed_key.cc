@@ -15,9 +15,12 @@ Edit edit_of(const Step& step) {
   return read_edit(*Writes(step.command, 0, 0).next(), step.word);
 }
 
-bool is_deletion(const Step& step) {
-  const Edit edit = edit_of(step);
-  return edit.removes_key() && edit.is_by_client();
+bool have_deleted(const ReplayedKey& key) {
+  return (key.has_trimmed_rival && key.their_times({}).is_deleted) ||
+         std::ranges::any_of(key.theirs, [](const Step& step) {
+           const Edit edit = edit_of(step);
+           return edit.removes_key() && edit.is_by_client();
+         });
 }
 
 // Returns true if the first of our writes went to data that both sides had.
@@ -59,8 +62,7 @@ void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs 
     for (auto step = key.ours.end(); step != key.ours.begin() && !edit_of(step[-1]).removes_key();)
       if (edit_of(*--step).begins_key) step = key.ours.erase(step, key.ours.end());
   if (entry == nullptr || entry->is_expired(now) ||
-      (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) ||
-      std::ranges::any_of(key.theirs, is_deletion))
+      (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) || have_deleted(key))
     return;
   std::erase_if(key.ours, [&](const Step& step) {
     const Edit edit = edit_of(step);
@@ -117,8 +119,7 @@ bool is_outlived(const Edit& field_deadline, Bytes field, const ReplayedKey& key
 // or that they have created again.
 std::optional<Step> find_lost_renewal(const ReplayedKey& key, const store::Entry* entry,
                                       UnixMs now) {
-  if (!key.exists || has_passed(key.deadline, now) || key.ours.empty() ||
-      std::ranges::any_of(key.theirs, is_deletion))
+  if (!key.exists || has_passed(key.deadline, now) || key.ours.empty() || have_deleted(key))
     return std::nullopt;
   if (key.is_revived) return std::ranges::max(key.ours, {}, &Step::dot);
   std::optional<Step> renewal;
@@ -130,7 +131,8 @@ std::optional<Step> find_lost_renewal(const ReplayedKey& key, const store::Entry
   if (!renewal || !begins_with_shared(key)) return std::nullopt;
   const bool is_dropped =
       std::ranges::any_of(key.theirs, is_expiry_of_key) ||
-      (key.untraced_until == 0 && (entry == nullptr ? key.their_time == 0 : has_begun_anew(key)));
+      (key.untraced_until == 0 &&
+       (entry == nullptr ? key.their_time == 0 || key.has_trimmed_rival : has_begun_anew(key)));
   return is_dropped ? renewal : std::nullopt;
 }
 
@@ -162,7 +164,7 @@ LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, U
   for (const Step& step : key.ours)
     if (const Edit edit = edit_of(step); edit.change == Change::field_deadline)
       for (const Edit::Cell& cell : edit.cells) renewed.insert(cell.name);
-  if (renewed.empty() || !key.exists || std::ranges::any_of(key.theirs, is_deletion)) return {};
+  if (renewed.empty() || !key.exists || have_deleted(key)) return {};
   for (const Step& step : key.theirs) {
     const Edit edit = edit_of(step);
     if (edit.action != Edit::Action::remove && edit.action != Edit::Action::put) continue;
