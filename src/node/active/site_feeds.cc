@@ -119,8 +119,12 @@ bool SiteFeeds::send(Feed& feed) {
     if (lacking.empty()) continue;
     if (feed.protocol < active::kProtocolOfDocuments && has_documents(section))
       return refuse("ERR " + context_.refuse_documents(feed.site));
+    using enum active::Section::Parkings;
+    const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);
-    section.had->without(lacking).empty() ? section.pack(out) : section.narrowed(lacking).pack(out);
+    parks && section.had->without(lacking).empty()
+        ? section.pack(out)
+        : section.narrowed(lacking, 0, parks ? kept : omitted).pack(out);
   }
   active::Report report = context_.data.peers().report(feed.has, context_.kept);
   const bool is_complete = report.is_complete = feed.next == journal.end();

@@ -221,6 +221,9 @@ bool SiteLink::take_some(active::Block& out) {
     if (!is_busy_)
       last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
     if (!in.is_good()) return false;
+    if (protocol_ < active::kProtocolOfLocalExpiries)
+      last_section_ =
+          last_section_->narrowed(*last_section_->had, 0, active::Section::Parkings::shared);
     feeds_.on_section(site_, node_, *last_section_);
     const auto result = context_.data.site().take(*last_section_, plan_->follow, out);
     if (result == active::Site::TakeResult::too_old)

@@ -63,6 +63,13 @@ std::int64_t SitePeer::lag_ms() {
   first_lacked_ = from + static_cast<std::uint64_t>(std::ranges::partition_point(numbers, is_had) -
                                                     numbers.begin());
   active::Time time = first_lacked_ == journal.end() ? UINT64_MAX : journal.at(first_lacked_).time;
+  // The writes of a third site can follow later ones in the journal.
+  for (const active::Progress::Span& span : site.has().spans())
+    for (const active::Dot& dot : span.seen.dots())
+      if (const active::Seen* const seen = has.at(span.first))
+        if (const auto number = journal.first_beyond(dot.writer, seen->of(dot.writer));
+            number < journal.end() && !is_had(number))
+          time = std::min(time, journal.at(number).time);
   const active::Progress behind = has.only(has.lacking(site.trimmed())).only(context_.served);
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());

@@ -140,7 +140,7 @@ std::string whole_commands(Bytes key, const store::Entry* entry) {
          resp::encode_command({"DEL", key}) + value;
 }
 
-std::string groups_text(const store::Entry& entry) {
+std::string groups_text(const store::Entry& entry, bool has_deleted) {
   std::string text;
   if (type_of(entry) != Type::stream) return text;
   const values::StreamValue& stream = values::Stream::of(entry.body());
@@ -148,7 +148,7 @@ std::string groups_text(const store::Entry& entry) {
     text += fmt::format(" {}@{}", name, values::StreamIdText(group.last_id).text());
     const auto& all = group.pending();
     for (auto at = all.begin(); !all.is_end(at); at = all.next(at))
-      if (const values::StreamPending& pending = all.at(at); stream.contains(pending.id))
+      if (const values::StreamPending& pending = all.at(at); has_deleted || stream.contains(pending.id))
         text +=
             fmt::format(",{}:{}", values::StreamIdText(pending.id).text(), pending.consumer->name);
   }

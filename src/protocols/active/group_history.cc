@@ -144,7 +144,7 @@ bool GroupHistory::has_missed(Id id, const Dot& added) const {
 // ---- The group in the keyspace.
 
 std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place,
-                                                                 Bytes name) {
+ Bytes name, std::vector<Id>& claimed) {
   sweep();
   if (!std::exchange(is_changed_, false)) return {};
   if (std::exchange(is_removed_, false) && find_group(place, name) != nullptr)
@@ -155,7 +155,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   const Id from = group != nullptr ? group->last_id : Id();
   for (const Id id : std::exchange(changed_, {})) {
     if (const std::vector<Claim>& claims = deliveries_.at(id).claims; !claims.empty())
-      place.out.run_all(place.database, std::ranges::max(claims).command);
+      place.out.run_all(place.database, std::ranges::max(claims).command), claimed.push_back(id);
     else
       place.run({"XACK", place.key, name, values::StreamIdText(id).text()});
   }

@@ -50,8 +50,8 @@ class GroupHistory {
   void on_entry(Id id);
 
   // Updates the group in the keyspace. Returns the range of IDs that the group has passed as a
-  // result, which excludes the first ID and includes the second.
-  std::pair<Id, Id> show(const KeyPlace& place, Bytes name);
+  // result, which excludes the first ID and includes the second. `claimed` gets the new deliveries.
+  std::pair<Id, Id> show(const KeyPlace& place, Bytes name, std::vector<Id>& claimed);
   // Returns true if the group has moved past an entry without having seen it, and has never
   // delivered it.
   bool has_missed(Id id, const Dot& added) const;

@@ -143,7 +143,7 @@ std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const
               std::ranges::upper_bound(wholes, own->second.back().removal, {}, &Whole::removal);
           later != wholes.end())
         dots.push_back(later->removal);
-  if (!edit.is_addition) return dots;
+  if (!edit.is_addition && edit.change != Change::field_deadline) return dots;
   for (std::size_t type = static_cast<std::size_t>(edit.type) + 1; type < kTypes; ++type)
     for (const Dot& last : added_[type].dots()) {
       if (by.has_seen(last)) continue;

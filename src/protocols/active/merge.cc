@@ -134,7 +134,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy,
 void Merge::defuse(Answers& answers, Data& data) {
   for (auto& [database, commands] : answers)
     if (const Command words = Writes(commands, 0, 0).next()->words;
-        words[0] != "XCLAIM" && words[0] != "PEXPIREAT")
+        words[0] != "XCLAIM" && words[0] != "XACK" && words[0] != "PEXPIREAT")
       commands = deadline_command(words[1], data.find(database, words[1]));
 }
 

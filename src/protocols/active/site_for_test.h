@@ -154,7 +154,7 @@ class TestSite final : public Data {
       if (type_of(entry) != Type::list) std::ranges::sort(parts);
       std::string& text = all[std::string(entry.key())];
       for (const std::string& part : parts) text += (text.empty() ? "" : " ") + part;
-      text += groups_text(entry);
+      text += groups_text(entry, true);
     });
     return all;
   }
@@ -238,11 +238,13 @@ class TestSite final : public Data {
   }
   // This site has all that the other has. See ExpiryHorizon.
   void hear(TestSite& other) {
-    UnixMs certain = other.site().has().has(site_->trimmed()) ? other.clock() : 0;
+    certain_[other.number_] = other.site().has().has(site_->trimmed()) ? other.clock() : 0;
     for (const Section& section : sections())
-      if (!section.is_in(other.site().has()))
-        certain = std::min(certain, static_cast<UnixMs>(section.time / kTimePerMs));
-    site_->parked().passed[other.site().name()] = certain_[other.number_] = certain;
+      for (std::size_t each = 0; each < names_.size(); ++each)
+        if (each != number_ && !section.is_in(each == other.number_ ? other.site().has() : peers_->has(names_[each])))
+          certain_[each] = std::min(certain_[each], static_cast<UnixMs>(section.time / kTimePerMs));
+    for (std::size_t each = 0; each < names_.size(); ++each)
+      site_->parked().passed[names_[each]] = certain_[each];
     rules_.lifetimes().horizon.final_before = std::ranges::min(certain_);
   }
 

@@ -265,15 +265,20 @@ void StreamHistory::show_entries(const KeyPlace& place) {
   if (inserts_before_end) forget_counts(place, added.begin()->first);
 }
 
-// Applies the group to the keyspace, and returns the commands that mark its late entries.
+// Applies the group to the keyspace, and returns the commands that mark its late entries. An entry that is already deleted here cannot become pending, so its delivery is acknowledged.
 std::string StreamHistory::show_group(const KeyPlace& place, Bytes name, GroupHistory& group) {
   for (const Id id : changed_) group.on_entry(id);
-  const auto [from, to] = group.show(place, name);
+  std::vector<Id> claimed;
+  const auto [from, to] = group.show(place, name, claimed);
   std::set<Id> ids = changed_;
   for (auto entry = entries_.upper_bound(from); entry != entries_.end() && entry->first <= to;
        ++entry)
     ids.insert(entry->first);
   std::string commands;
+  const Author nobody{{}, std::make_shared<const Seen>(), {}};
+  for (const Id id : claimed)
+    if (place.stream() != nullptr && !place.stream()->contains(id) && is_deleted(id, nobody))
+      resp::append_command(commands, {"XACK", place.key, name, text_of(id)});
   const std::string now = std::to_string(place.out.data().now());
   for (const Id id : ids)
     if (const auto entry = entries_.find(id);

@@ -132,7 +132,7 @@ void Traces::add(const Section& section, const Progress& known) {
       add({.action = Edit::Action::deadline, .key = library_in(write->words)},
           {.owner = owner_of(section.site, kLibraries), .dot = record.dot},
           section.had->spans()[0].first);
-    const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
+    const Write::Keys keys = write->is_message() || write->is_derived() ? Write::Keys() : write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
       if (const Slot slot = store::slot_of(write->words[i]); counts(slot)) {
         Edit edit = read_edit(*write, i);
@@ -146,7 +146,7 @@ void Traces::add(const Section& section, const Progress& known) {
 }
 
 void Traces::add(const Edit& edit, Record record, Slot slot) {
-  if (edit.action == Edit::Action::none || edit.action == Edit::Action::repair) return;
+  if (edit.action == Edit::Action::none) return;
   const auto [traces, is_new] = slots_.try_emplace(slot, SlotTraces{.since = record.dot.time});
   if (is_new) bytes_ += traces->second.memory_bytes();
   record.key = name_hash(edit.key, record.owner);

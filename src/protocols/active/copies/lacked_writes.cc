@@ -78,7 +78,7 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
     return true;
   }
   if (seen->has(origin)) return note_shared(key, dot, write), true;
-  if (write.note && write.note->kind == Note::repair) return true;
+  if (write.is_derived()) return true;
   const bool is_whole = from.has_whole_keys && key.origin.writer == 0;
   return std::ranges::all_of(words, [&](std::size_t word) {
     const ReplayedKey::Step step{dot, origin, write.raw, word, section.site, true};

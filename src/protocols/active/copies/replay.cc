@@ -68,8 +68,7 @@ void Replay::add_steps(const Section& section) {
     for (auto each = keys_.begin(); write->is_flush() && each != keys_.end(); ++each)
       if (write->name == short_name("flushall") || each->first.first == write->database)
         add(*each, 0);
-    if (write->is_message() || write->words[0] == resp::kDeletionOfEmptied ||
-        (write->note && write->note->kind == Note::repair))
+    if (write->is_message() || write->words[0] == resp::kDeletionOfEmptied || write->is_derived())
       continue;
     const Write::Keys keys = write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)

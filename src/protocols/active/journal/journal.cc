@@ -18,9 +18,7 @@ void Journal::append(const Section& section) {
   const Position furthest = std::max(section.to, ends.empty() ? 0 : ends[ends.end() - 1].position);
   ends.push_back({furthest, end()}, section_room_);
   if (std::optional<Cover> cover = section.cover()) covers_[end()] = std::move(cover->writes);
-  if (!section.bytes.empty() && ::memmem(section.bytes.data(), section.bytes.size(),
-                                         kParkedMark.data(), kParkedMark.size()) != nullptr)
-    parkings_.push_back(end());
+  if (section.may_park()) parkings_.push_back(end());
   sections_.push_back(section, section_room_);
   if (!slots_.is_one_span_of_all()) slots_.add(section.had->slots());
 }
@@ -85,7 +83,6 @@ bool Journal::has_cover_of(const Progress& seen) const {
 
 // ---- Windows.
 
-// Returns the first section of `writer` that goes beyond `position`, or end() if there is none.
 Journal::Number Journal::first_beyond(Writer writer, Position position) const {
   const auto ends = by_writer_.find(writer);
   if (ends == by_writer_.end()) return end();

@@ -78,6 +78,8 @@ class Journal {
   };
   // `has` holds all writes before the last section.
   Window window(const Progress& has) const;
+  // Returns the first section of `writer` that goes beyond `position`, or end() if there is none.
+  Number first_beyond(Writer writer, Position position) const;
   // Returns the last section that has one of these dots in `slot`, or an earlier section.
   Number last_with(const Seen& dots, Slot slot) const;
 
@@ -173,7 +175,6 @@ class Journal {
   static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
-  Number first_beyond(Writer writer, Position position) const;
   bool is_on_disk_before(Ref ref, Number from) const;
   bool is_within(Ref ref, Number from) const {
     return is_kept(ref) && !is_on_disk_before(ref, from) && number_of(ref) >= from;

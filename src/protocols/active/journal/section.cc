@@ -50,10 +50,15 @@ Slots Section::lacking_in(const Progress& progress) const {
   });
 }
 
-Section Section::narrowed(const Slots& slots, Position position) const {
+bool Section::may_park() const {
+  return !bytes.empty() &&
+         ::memmem(bytes.data(), bytes.size(), kParkedMark.data(), kParkedMark.size()) != nullptr;
+}
+
+Section Section::narrowed(const Slots& slots, Position position, Parkings parkings) const {
   Progress fewer = had->only(slots);
   const bool has_all = fewer == *had;
-  if (has_all && position <= from && !has_lost_slots) return *this;
+  if (has_all && position <= from && !has_lost_slots && (parkings == Parkings::kept || !may_park())) return *this;
   Section part{.site = site,
                .writer = writer,
                .time = time,
@@ -73,12 +78,15 @@ Section Section::narrowed(const Slots& slots, Position position) const {
   while (const Write* const write = writes.next()) {
     const Position begin = write->position - write->raw.size();
     if (begin < part.from || !write->concerns(*part.had)) continue;
+    if (parkings == Parkings::omitted && write->is_parking()) continue;
     if (kept.empty()) part.database = selected = write->database;
     if (write->database != selected)
       resp::append_command(kept, {"SELECT", std::to_string(write->database)});
     if (begin != end || write->database != selected)
       resp::append_command(kept, {"PING", note_text(Note::gap, std::to_string(begin))});
     kept += write->raw;
+    if (parkings == Parkings::shared && write->is_parking())
+      kept[kept.find("PING", kept.find(kParkedMark, kept.size() - write->raw.size()))] = 'p';
     selected = write->database;
     end = write->position;
   }

@@ -65,7 +65,11 @@ struct Section {
   // Returns the section's slots in which `progress` lacks the section's last write.
   Slots lacking_in(const Progress& progress) const;
   // Returns a section with only those writes that concern `slots` and end after `position`.
-  Section narrowed(const Slots& slots, Position position = 0) const;
+  // A site before version 6 of the protocol obeys every expiry. It is sent none that park data, and
+  // those that it has logged before a rollback count as shared.
+  enum class Parkings : std::uint8_t { kept, omitted, shared };
+  Section narrowed(const Slots& slots, Position position = 0, Parkings parkings = {}) const;
+  bool may_park() const;  // does not check the bytes
   std::size_t memory_bytes() const { return kHeaderBytes + bytes.size(); }
 
   void pack(Packer& out, bool with_bytes = true) const;
@@ -112,6 +116,10 @@ struct Write {
                .starts_with(kParkedMark);
   }
   bool is_local() const { return is_final() || is_parking(); }
+  // A repair only repeats a value, and PFCOUNT only caches a result, so neither is replayed.
+  bool is_derived() const {
+    return name == short_name("pfcount") || (note && note->kind == Note::repair);
+  }
   bool is_flush() const { return name == short_name("flushdb") || name == short_name("flushall"); }
   bool is_function() const { return name == short_name("function"); }
   // Catalogs of search indexes merge in any order, so the write needs no rule.
