@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <ranges>
 
-#include "protocols/active/compression.h"
 #include "protocols/active/copies/streamed_copy.h"
 #include "protocols/active/site_for_test.h"
 

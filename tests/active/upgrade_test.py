@@ -11,7 +11,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from active.outages import WAIT_S, WITH_LOG, Story, seeds
+from active.outages import WAIT_S, WITH_LOG, Story, read_all, seeds
 from active.random_writes import FAMILIES, SMALL_FAMILIES, RandomWrites
 from lib.nodes import Nodes, Skip, server_path
 from lib.resp import Client
@@ -112,10 +112,14 @@ class Upgrade(Story):
             assert int(node.call("HGET", "counts", "all")) == sum(counts.values())
 
 
-def play(nodes: Nodes, names: tuple[str, ...], *steps: Callable[[Upgrade], None]) -> None:
+def previous_server() -> Path:
     if "BANYAN_PREVIOUS" not in os.environ:
         raise Skip("it needs tests/run.py --previous DIR, with the server of an earlier version")
-    previous = Path(os.environ["BANYAN_PREVIOUS"]) / "banyan-server"
+    return Path(os.environ["BANYAN_PREVIOUS"]) / "banyan-server"
+
+
+def play(nodes: Nodes, names: tuple[str, ...], *steps: Callable[[Upgrade], None]) -> None:
+    previous = previous_server()
     for seed in seeds(in_soak=4):
         print(f"BANYAN_SEED={seed}")
         story = Upgrade(nodes, f"{seed} {names} {len(steps)}", names, previous)
@@ -149,3 +153,28 @@ def test_each_site_is_rolled_back_during_a_cut_of_its_own(nodes: Nodes):
 def test_three_sites_change_their_version_on_both_sides_of_cuts(nodes: Nodes):
     play(nodes, THREE, step("rom", upgrades="ams"), step("fra", upgrades="fra rom"),
          step("ams", rolls_back="rom"))
+
+
+def test_a_site_is_rolled_back_after_both_have_freed_renewed_keys(nodes: Nodes):
+    """Each site parks the lists that the other has renewed, and its clients push to them."""
+    story = Upgrade(nodes, "parked lists", TWO, previous_server())
+    story.step(None, upgrades="ams fra")
+    pushes = {"RPUSH": [b"a", b"b", b"c"], "LPUSH": [b"c", b"a", b"b"]}
+    keys = {name: [f"{push}:{name}" for push in pushes] for name in TWO}
+    for key in keys["ams"] + keys["fra"]:
+        story["ams"].call("RPUSH", key, "a", "b")
+        story["ams"].call("EXPIRE", key, 6)
+    story.wait_delivered()
+    story.cut("fra")
+    for name in TWO:
+        assert [story[name].call("PERSIST", key) for key in keys[name]] == [1, 1]
+    for name, other in (TWO, TWO[::-1]):
+        wait_until(lambda: not story[name].call("EXISTS", *keys[other]) and
+                   read_all(story[name], []), "the copies are freed", WAIT_S)
+        for push, key in zip(pushes, keys[other]):
+            assert story[name].call(push, key, "c") == 1
+    story.replace("fra", story.previous)
+    story.mend()
+    story.settle()
+    for name, (push, expected), owner in itertools.product(TWO, pushes.items(), TWO):
+        assert story[name].call("LRANGE", f"{push}:{owner}", 0, -1) == expected

@@ -120,14 +120,11 @@ Result<> conflicts(Call& call) {
   const std::size_t shown = std::min(all.size(), static_cast<std::size_t>(count));
   call.reply.array(shown);
   for (std::size_t i = 0; i < shown; ++i) {
-    const active::Conflict& conflict = all[i];
+    const auto& [kind, database, key, cell, lost, author] = all[i];
     call.reply.array(6);
-    call.reply.bulk(name_of(conflict.kind));
-    call.reply.integer(conflict.database);
-    call.reply.bulk(conflict.key);
-    call.reply.bulk(conflict.cell);
-    call.reply.bulk(conflict.lost);
-    call.reply.bulk(conflict.site);
+    call.reply.bulk(name_of(kind));
+    call.reply.integer(database);
+    for (const std::string* const text : {&key, &cell, &lost, &author}) call.reply.bulk(*text);
   }
   return {};
 }

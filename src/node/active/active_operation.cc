@@ -32,7 +32,7 @@ Result<> ActiveSite::give_up(Bytes site) {
   std::set<std::string> given_up = data().site().given_up();
   given_up.emplace(site);
   data().alone([&] {
-    active::write_given_up(given_up, data());
+    data().write_note(active::Note::given_up, active::pack_all(given_up));
     data().site().write_lost({}, data());
   });
   return {};

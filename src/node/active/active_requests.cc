@@ -84,7 +84,7 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
   // A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(words[1]) > 0 && context_->may_write())
-    data().alone([&] { active::write_given_up(given_up, data()); });
+    data().alone([&] { data().write_note(active::Note::given_up, active::pack_all(given_up)); });
   data().peers().on_standing(words[1], standing.has);
   return standing;
 }

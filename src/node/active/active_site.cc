@@ -226,7 +226,7 @@ void ActiveSite::write_slots() {
     node_.main_worker().alone([&] {
       data().read();
       const active::Slots added = slots_.owned.without(data().site().has());
-      active::Site::write_own_slots(own, data().has_keys(added), data());
+      data().write_note(active::Note::slots, active::pack_all(own, data().has_keys(added)));
     });
   for (SitePeer& peer : peers_) peer.make_links();
   ++context_->version;
@@ -257,9 +257,7 @@ Result<> ActiveSite::import_slots(Bytes state, const active::Slots& slots) {
   if (!read || read->slots != slots)
     return fail("The state of active sites that the source has sent cannot be read");
   data().read();
-  active::Block out(data());
-  out.note(0, active::Note::replaced, state);
-  out.commit();
+  data().write_note(active::Note::replaced, state);
   write_slots();
   return {};
 }
@@ -270,7 +268,7 @@ void ActiveSite::forget_slots(const active::Slots& slots) {
   if (known.empty()) return;
   node_.main_worker().alone([&] {
     data().read();
-    active::write_forget(known, data());
+    data().write_note(active::Note::replaced, active::Site("", {}).pack(known));
   });
 }
 

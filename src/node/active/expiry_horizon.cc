@@ -34,7 +34,8 @@ void ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
   }
   site.may_revive = protocol_ >= active::kProtocolOfRevivals;
   if (protocols != site.protocols() && context_.may_write())
-    context_.data.alone([&] { active::write_protocols(protocols, context_.data); });
+    context_.data.alone(
+        [&] { context_.data.write_note(active::Note::protocols, active::pack_all(protocols)); });
 }
 
 // A site cannot renew data that have expired by its own clock, provided that it has the write which

@@ -48,28 +48,18 @@ bool KeyUses::on_turn() {
   constexpr std::uint64_t kKeysAtOnce = 512;
   if (keys_to_scan_ == 0) return false;
   const std::uint64_t keys = std::min(keys_to_scan_, kKeysAtOnce);
-  context_.data.alone([&] { walk(keys); });
+  walk(keys);
   keys_to_scan_ -= keys;
   return keys_to_scan_ > 0;
 }
 
 void KeyUses::walk(std::size_t keys) {
   store::Keyspace& keyspace = context_.node.keyspace();
-  for (std::size_t done = 0, steps = 0; done < keys && steps < 8 * keys; ++steps) {
-    const store::TableSet& tables = keyspace.database(database_);
-    if (tables.size() == 0 || table_ >= tables.table_count()) {
-      table_ = bucket_ = 0;
-      database_ = (database_ + 1) % keyspace.database_count();
-      if (database_ == 0) previous_walk_began_ = std::exchange(walk_began_, context_.data.now());
-    } else if (bucket_ >= tables.table(table_).bucket_count()) {
-      table_ = tables.next_used(table_ + 1);
-      bucket_ = 0;
-    } else {
-      tables.table(table_).visit_bucket(bucket_++, false, [&](const store::Entry& entry) {
-        ++done;
-        report_if_used(entry);
-      });
-    }
+  for (std::size_t done = 0, steps = 0; done < keys && steps < keyspace.database_count(); ++steps) {
+    cursor_ = keyspace.scan(database_, cursor_, keys - done,
+                            [&](const store::Entry& entry) { ++done, report_if_used(entry); });
+    if (cursor_ == 0 && (database_ = (database_ + 1) % keyspace.database_count()) == 0)
+      previous_walk_began_ = std::exchange(walk_began_, context_.data.now());
   }
 }
 
@@ -82,7 +72,7 @@ void KeyUses::report_if_used(const store::Entry& entry) {
                    : idle_seconds(entry.access(), now) <= now / 1000 - previous_walk_began_ / 1000;
   if (!is_in_use) return;
   const std::uint32_t access = entry.access() << 1 | (settings.lfu ? 1 : 0);
-  feeds_.queue_use(table_, active::pack_all(database_, entry.key(), access));
+  feeds_.queue_use(store::slot_of(entry.key()), active::pack_all(database_, entry.key(), access));
 }
 
 void KeyUses::take(SiteContext& context, Bytes uses) {

@@ -33,7 +33,7 @@ class KeyUses {
   std::uint64_t added_ = 0;         // the number of keys added up to the last tick
   std::uint64_t keys_to_scan_ = 0;  // the number of keys that remain to be scanned
   unsigned database_ = 0;
-  std::uint32_t table_ = 0, bucket_ = 0;
+  std::uint64_t cursor_ = 0;
   UnixMs walk_began_ = 0, previous_walk_began_ = 0;
 };
 

@@ -11,9 +11,8 @@ namespace banyan::node {
 // Each value begins with its database, so that it can be taken from the file by itself.
 void SetAside::add(unsigned database, Bytes commands) {
   resp::append_command(unsaved_, {"SELECT", std::to_string(database)});
-  active::Writes writes(commands, database, 0);
-  while (const active::Write* const write = writes.next())
-    resp::append_command(unsaved_, write->words);
+  for (const active::Write& write : active::Writes(commands, database))
+    resp::append_command(unsaved_, write.words);
   ++unsaved_count_;
 }
 

@@ -10,7 +10,6 @@
 #include "node/clients/deferred.h"
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
-#include "protocols/active/compression.h"
 #include "protocols/active/copies/copy.h"
 
 namespace banyan::node {

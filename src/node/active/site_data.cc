@@ -246,8 +246,10 @@ void SiteData::before_catalog(unsigned database, Bytes encoded) {
   const search::Catalog arriving = search::Catalog::decode(encoded).value_or(search::Catalog());
   const search::Catalog& held = node_.search().catalog_of(database);
   for (const search::Loss& loss : search::losses_in_merge(held, arriving))
-    on_conflict({loss.is_certain ? Kind::value : Kind::uncertain, database, loss.name, loss.field,
-                 loss.text.substr(0, active::Conflict::kLostBytesMax)});
+    on_conflict({loss.is_certain ? Kind::value : Kind::uncertain,
+                 database,
+                 loss.name,
+                 {loss.field, loss.text}});
   if (const search::Catalog unions = arriving.unions_with(held); !unions.is_empty())
     unions_.emplace_back(database, unions.encode(true));
 }

@@ -122,7 +122,7 @@ bool SiteFeeds::send(Feed& feed) {
     using enum active::Section::Parkings;
     const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);
-    parks && section.had->without(lacking).empty()
+    parks&& section.had->without(lacking).empty()
         ? section.pack(out)
         : section.narrowed(lacking, 0, parks ? kept : omitted).pack(out);
   }

@@ -49,27 +49,13 @@ unsigned SitePeer::protocol() const {
 std::int64_t SitePeer::lag_ms() {
   const active::Site& site = context_.data.site();
   const active::Progress has = context_.data.peers().has(name_);
-  const active::Journal& journal = site.journal();
-  const auto is_had = [&](active::Journal::Number number) {
-    return journal.at(number).lacking_in(has).only(context_.served).empty();
-  };
-  // The search widens from its last result, because a binary search would read from all over the
-  // disk.
-  active::Journal::Number from = std::clamp(first_lacked_, journal.first(), journal.end());
-  if (from > journal.first() && !is_had(from - 1)) from = journal.first();
-  std::uint64_t step = 1;
-  for (; from + step < journal.end() && is_had(from + step - 1); step *= 2) from += step;
-  const auto numbers = std::views::iota(from, std::min(from + step, journal.end()));
-  first_lacked_ = from + static_cast<std::uint64_t>(std::ranges::partition_point(numbers, is_had) -
-                                                    numbers.begin());
-  active::Time time = first_lacked_ == journal.end() ? UINT64_MAX : journal.at(first_lacked_).time;
-  // The writes of a third site can follow later ones in the journal.
-  for (const active::Progress::Span& span : site.has().spans())
-    for (const active::Dot& dot : span.seen.dots())
-      if (const active::Seen* const seen = has.at(span.first))
-        if (const auto number = journal.first_beyond(dot.writer, seen->of(dot.writer));
-            number < journal.end() && !is_had(number))
-          time = std::min(time, journal.at(number).time);
+  active::Time time = UINT64_MAX;
+  (void)site.has().only(context_.served).map(has, [&](const auto& ours, const auto& theirs) {
+    for (const active::Dot& dot : ours.dots())
+      if (!theirs.has(dot))
+        time = std::min(time, site.journal().time_after(dot.writer, theirs.of(dot.writer)));
+    return false;
+  });
   const active::Progress behind = has.only(has.lacking(site.trimmed())).only(context_.served);
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());

@@ -64,7 +64,6 @@ class SitePeer {
   const std::vector<Address> addresses_;
   std::vector<SiteNode> nodes_;
   std::list<SiteLink> links_;
-  std::uint64_t first_lacked_ = 0;  // the section that lag_ms() found last
 
   std::list<SiteConnection> asked_;  // at most one for each address
   Address failed_;                   // where failure_ came from

@@ -24,6 +24,10 @@ const values::StreamValue* Data::find_stream(unsigned database, Bytes key) {
                                                              : nullptr;
 }
 
+void Data::write_note(Note kind, Bytes content) {
+  log(0, resp::encode_command({"PING", note_text(kind, content)}), 0);
+}
+
 void Data::prefetch(const SomeKeys& keys) {
   if (keys.size() < 2) return;
   store::Keyspace& all = keyspace();
@@ -76,9 +80,8 @@ bool Block::run(unsigned database, std::span<const Bytes> words) {
 }
 
 void Block::run_all(unsigned database, Bytes commands) {
-  Writes writes(commands, database, 0);
-  while (const Write* const write = writes.next())
-    if (is_obeyed(*write) && data_.run(database, write->words)) add(database, write->raw, database);
+  for (const Write& write : Writes(commands, database))
+    if (is_obeyed(write) && data_.run(database, write.words)) add(database, write.raw, database);
 }
 
 void Block::set_deadline(unsigned database, Bytes key, UnixMs deadline) {
@@ -123,7 +126,7 @@ void append_as_cells(std::string& commands, const store::Entry& entry) {
     return true;
   });
   if (entry.has_expiry())
-    resp::append_command(commands, {"PEXPIREAT", entry.key(), std::to_string(entry.expiry())});
+    commands += encoded({"PEXPIREAT", entry.key(), std::to_string(entry.expiry())});
 }
 
 std::string whole_commands(Bytes key, const store::Entry* entry) {
@@ -145,12 +148,12 @@ std::string groups_text(const store::Entry& entry, bool has_deleted) {
   if (type_of(entry) != Type::stream) return text;
   const values::StreamValue& stream = values::Stream::of(entry.body());
   for (const auto& [name, group] : stream.groups()) {
-    text += fmt::format(" {}@{}", name, values::StreamIdText(group.last_id).text());
+    text += fmt::format(" {}@{}", name, id_text(group.last_id));
     const auto& all = group.pending();
     for (auto at = all.begin(); !all.is_end(at); at = all.next(at))
-      if (const values::StreamPending& pending = all.at(at); has_deleted || stream.contains(pending.id))
-        text +=
-            fmt::format(",{}:{}", values::StreamIdText(pending.id).text(), pending.consumer->name);
+      if (const values::StreamPending& pending = all.at(at);
+          has_deleted || stream.contains(pending.id))
+        text += fmt::format(",{}:{}", id_text(pending.id), pending.consumer->name);
   }
   return text;
 }

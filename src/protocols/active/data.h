@@ -22,10 +22,18 @@ struct Conflict {
   enum class Kind : std::uint8_t { value, type, increment, pop, uncertain };
   static constexpr std::size_t kKinds = 5, kLostBytesMax = 128;
 
-  Kind kind = Kind::value;
-  unsigned database = 0;
-  std::string key{}, cell{}, lost{};
-  std::string site{};  // the site that wrote the lost value
+  Conflict(Kind its_kind, unsigned number, Bytes name, Edit::Cell loss = {}, Bytes author = {})
+      : kind(its_kind),
+        database(number),
+        key(name),
+        cell(loss.name),
+        lost(loss.value.substr(0, kLostBytesMax)),
+        site(author) {}
+
+  Kind kind;
+  unsigned database;
+  std::string key, cell, lost;
+  std::string site;  // the site that wrote the lost value
 };
 
 class Data {
@@ -51,6 +59,7 @@ class Data {
   // Also returns a key whose expiry time has passed.
   const store::Entry* find(unsigned database, Bytes key);
   const values::StreamValue* find_stream(unsigned database, Bytes key);
+  void write_note(Note kind, Bytes content);  // as a transaction of its own
   void prefetch(const SomeKeys& keys);
   bool has_keys(const Slots& slots);
   void for_each(unsigned database, const Slots& slots, const store::Table::Visit& visit);
@@ -108,6 +117,9 @@ std::string groups_text(const store::Entry& entry, bool has_deleted = false);
 vector_sets::Form form_in(Bytes value);
 std::string put_element(unsigned database, Bytes key, const Edit::Cell& cell, Block& out);
 
+inline std::string id_text(values::StreamId id) {
+  return std::string(values::StreamIdText(id).text());
+}
 inline values::StreamId stream_id_in(Bytes text) {
   return values::parse_stream_id(text, 0).value_or(values::StreamId());
 }

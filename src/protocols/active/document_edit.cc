@@ -79,21 +79,20 @@ Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
   for (std::size_t i = 3; i < words.size() - (kind == Kind::replace || kind == Kind::pop ? 1 : 0);
        ++i)
     lost.append(lost.empty() ? "" : " ").append(words[i].substr(0, Conflict::kLostBytesMax));
-  return Conflict{.kind = kind == Kind::sum   ? Conflict::Kind::increment
-                          : kind == Kind::pop ? Conflict::Kind::pop
-                                              : Conflict::Kind::value,
-                  .database = database,
-                  .key = std::string(words[1]),
-                  .cell = std::string(words[2]),
-                  .lost = lost.substr(0, Conflict::kLostBytesMax),
-                  .site = std::string(site)};
+  using enum Conflict::Kind;
+  return {kind == Kind::sum   ? increment
+          : kind == Kind::pop ? pop
+                              : value,
+          database,
+          words[1],
+          {words[2], lost},
+          site};
 }
 
 bool has_documents(const Section& section) {
-  Writes writes(section);
-  while (const Write* const write = writes.next())
-    if (const std::size_t word = write->keys().first; word != 0)
-      if (const Type type = read_edit(*write, word).type;
+  for (const Write& write : Writes(section))
+    if (const std::size_t word = write.keys().first; word != 0)
+      if (const Type type = read_edit(write, word).type;
           type == Type::document || type == Type::vector_set)
         return true;
   return false;

@@ -7,7 +7,7 @@
 namespace banyan::active {
 
 static DocumentEdit document_edit_in(Bytes command) {
-  return *DocumentEdit::of(*Writes(command, 0, 0).next());
+  return *DocumentEdit::of(Writes(command).first());
 }
 
 // ---- Taking edits.

@@ -8,13 +8,11 @@
 #include "base/take_until.h"
 #include "data/store/entry.h"
 #include "resp/by_server.h"
+#include "resp/request_writer.h"
 
 namespace banyan::active {
 
 namespace {
-
-constexpr Bytes kRevivalPrefix = "active:w=";
-static_assert(kRevivalPrefix[kNotePrefix.size()] == static_cast<char>(Note::whole));
 
 bool is_small(char letter) { return letter >= 'a' && letter <= 'z'; }
 
@@ -53,8 +51,7 @@ void read_lifetime(const Write& write, Edit& edit) {
   if (edit.action != Action::deadline && edit.change != Change::field_deadline) return;
   const std::optional<Revival> revival = Revival::of(write);
   if (!revival || edit.cells.empty()) return;
-  Writes writes(revival->commands, 0, 0);
-  const Write& first = *writes.next();
+  const Write first = Writes(revival->commands).first();
   const Type type = read_edit(first, first.keys().first).type;
   if (edit.action != Action::deadline && type != Type::hash) return;
   edit.is_revival = edit.is_addition = true;
@@ -112,6 +109,11 @@ bool is_obeyed(const Write& write) {
 std::uint64_t name_hash(Bytes text, std::uint64_t seed, bool has_length) {
   return hash_bytes(text, {0x9E3779B97F4A7C15 ^ seed,
                            0xD1B54A32D192ED03 * (has_length ? 2 * text.size() + 3 : 1)});
+}
+
+std::string encoded(const Command& words) {
+  std::string command;
+  return resp::append_command(command, words), command;
 }
 
 Bytes library_in(const Command& words) {
@@ -179,15 +181,10 @@ std::optional<Revival> Revival::of(const Write& write) {
     return std::nullopt;
   Unpacker in(write.note->content.substr(1));
   Revival revival{Dot::unpack(in), in.rest()};
-  Writes writes(revival.commands, 0, 0);
+  Writes writes(revival.commands);
   const Write* const first = writes.next();
   if (first == nullptr || first->note || first->keys().first == 0) return std::nullopt;
   return revival;
-}
-
-bool Revival::may_be_in(const Section& section) {
-  return ::memmem(section.bytes.data(), section.bytes.size(), kRevivalPrefix.data(),
-                  kRevivalPrefix.size()) != nullptr;
 }
 
 }  // namespace banyan::active

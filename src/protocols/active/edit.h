@@ -95,6 +95,7 @@ bool is_obeyed(const Write& write);
 std::uint64_t name_hash(Bytes text, std::uint64_t seed = 0, bool has_length = true);
 
 using Command = std::vector<Bytes>;
+std::string encoded(const Command& words);
 // Returns the library that a FUNCTION command concerns, or an empty name if it may concern all.
 Bytes library_in(const Command& words);
 // For a string, the command keeps the key's deadline. A document is given as its text or its DUMP,
@@ -143,14 +144,15 @@ inline Beginning ended_by(const Write& write) {
   return write.origin.time == 0 ? beginning_in(write.words[0]) : Beginning::none;
 }
 
+inline constexpr Bytes kRevivalPrefix = "active:w=";
+static_assert(kRevivalPrefix[kNotePrefix.size()] == static_cast<char>(Note::whole));
+
 struct Revival {
   Dot expiry;      // the expiry that it answers
   Bytes commands;  // these create the key or field
 
   std::string note() const;  // the argument of the PING that precedes its command
   static std::optional<Revival> of(const Write& write);
-  // Returns false if no write of the section can be a revival.
-  static bool may_be_in(const Section& section);
 };
 
 }  // namespace banyan::active

@@ -29,9 +29,7 @@ std::string Lifetime::deadline_command(UnixMs deadline) const {
   Command words = deadline == kNoExpiry ? Command{field ? "HPERSIST" : "PERSIST", key}
                                         : Command{field ? "HPEXPIREAT" : "PEXPIREAT", key, at};
   if (field) words.insert(words.end(), {"FIELDS", "1", *field});
-  std::string command;
-  resp::append_command(command, words);
-  return command;
+  return encoded(words);
 }
 
 std::string Lifetime::value_in(const store::Entry& entry) const {

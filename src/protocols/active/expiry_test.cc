@@ -180,6 +180,42 @@ TEST(Expiry, an_overflow_neither_loses_a_renewal_nor_undoes_a_deletion_in_silenc
   }
 }
 
+TEST(Expiry, a_site_that_only_counts_a_hyperloglog_has_nothing_to_replay) {
+  TestSites sites(2, true);
+  for (const unsigned copier : {0U, 1U}) {
+    for (TestSite& site : sites) site.start();
+    play(sites, "a PFADD k x");
+    ASSERT_TRUE(sites.settle());
+    play(sites, "a PEXPIRE k 50 | b PFCOUNT k; SET other 1 | +100 | a!");
+    sites[1 - copier].maintain(0);
+    sites[copier].copy(sites[1 - copier]);
+    ASSERT_TRUE(sites.settle() && sites.agree());
+    EXPECT_EQ(value_of(sites[0], "k") + sites[copier].dropped, "");
+  }
+}
+
+TEST(Expiry, the_deadline_of_a_field_is_void_beside_a_higher_type) {
+  TestSites sites(2);
+  play(sites, "a HSETEX k PX 900 FIELDS 1 f 1 | b SET k text; HSET t f 2; RENAME t k");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(sites[1].content().at("k"), "f=2");
+}
+
+TEST(Expiry, a_site_that_knows_no_parking_is_sent_none_and_shares_its_own) {
+  TestSites sites(2);
+  play(sites, "a SET k v PX 100 | b<a | a<b | b<a | +200 | b!");
+  const Section section = sites[1].sections().back();
+  ASSERT_TRUE(Writes(section).first().is_parking());
+  const Section omitted = section.narrowed(Slots::all(), 0, Section::Parkings::omitted);
+  EXPECT_EQ(Writes(omitted).next(), nullptr);
+  EXPECT_EQ(omitted.last(), section.last());
+  const Section shared = section.narrowed(Slots::all(), 0, Section::Parkings::shared);
+  const Write expiry = Writes(shared).first();
+  EXPECT_FALSE(expiry.is_local());
+  EXPECT_EQ(expiry.position, section.to);
+  EXPECT_EQ(read_edit(expiry, 1).expired_at, read_edit(Writes(section).first(), 1).expired_at);
+}
+
 TEST(Expiry, renewed_data_are_listed_if_the_key_in_their_place_is_renamed) {
   TestSites sites(2);
   play(sites, "a RPUSH k x; PEXPIRE k 100 | b<a | a PERSIST k | +200 | b RPUSH k y; RENAME k o");

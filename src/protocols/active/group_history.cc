@@ -83,8 +83,7 @@ void GroupHistory::sweep() {
   changed_.clear();
   consumer_writes_.clear();
   for (const Kept& kept : std::exchange(writes_, {})) {
-    Writes writes(kept.command, 0, 0);
-    const Write& write = *writes.next();
+    const Write write = Writes(kept.command).first();
     if (unswept_ == 0 ||
         (!removed_.has(kept.by.dot) && (is_xgroup(write, "CREATE") || knows_creation(kept.by))))
       apply(write, kept.by, !is_removed_);
@@ -143,8 +142,8 @@ bool GroupHistory::has_missed(Id id, const Dot& added) const {
 
 // ---- The group in the keyspace.
 
-std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place,
- Bytes name, std::vector<Id>& claimed) {
+std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place, Bytes name,
+                                                                 std::vector<Id>& claimed) {
   sweep();
   if (!std::exchange(is_changed_, false)) return {};
   if (std::exchange(is_removed_, false) && find_group(place, name) != nullptr)
@@ -157,7 +156,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
     if (const std::vector<Claim>& claims = deliveries_.at(id).claims; !claims.empty())
       place.out.run_all(place.database, std::ranges::max(claims).command), claimed.push_back(id);
     else
-      place.run({"XACK", place.key, name, values::StreamIdText(id).text()});
+      place.run({"XACK", place.key, name, id_text(id)});
   }
   show_consumers(place, name);
   const bool has_moved = std::exchange(has_moved_, false) && !positions_.empty();
@@ -167,7 +166,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   const Id to =
       has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
   if (from != to || find_group(place, name)->last_id != to)
-    place.run({"XGROUP", "SETID", place.key, name, values::StreamIdText(to).text()});
+    place.run({"XGROUP", "SETID", place.key, name, id_text(to)});
   return {from, to};
 }
 
@@ -175,8 +174,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
 // consumer has other pending entries, it is not deleted.
 void GroupHistory::show_consumers(const KeyPlace& place, Bytes name) {
   for (const Bytes command : std::exchange(consumer_writes_, {})) {
-    Writes writes(command, 0, 0);
-    const std::vector<Bytes>& words = writes.next()->words;
+    const Command words = Writes(command).first().words;
     const values::StreamGroup* const group = find_group(place, name);
     const auto* const consumer = group != nullptr ? group->find_consumer(words.back()) : nullptr;
     if (consumer == nullptr || consumer->pending.size() == 0) place.out.run(place.database, words);

@@ -5,8 +5,7 @@ namespace banyan::active {
 std::vector<Edit> edits_of(const Write& write, Bytes key) {
   if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
   std::vector<Edit> edits;
-  const Write::Keys keys = write.keys();
-  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
+  for (const std::size_t i : write.key_words())
     if (write.words[i] == key) edits.push_back(read_edit(write, i));
   std::erase_if(edits, [](const Edit& edit) { return edit.action == Edit::Action::none; });
   return edits;
@@ -19,7 +18,7 @@ std::optional<Bytes> site_of_last(const Journal& journal, unsigned database, Byt
        ref = journal.before(ref))
     if (const Section section = journal.at(journal.number_of(ref));
         (only_site.empty() || section.site == only_site) && !section.is_in(known) &&
-        std::ranges::any_of(edits_of(*journal.writes_from(ref, database).next(), key), is_such))
+        std::ranges::any_of(edits_of(journal.write_at(ref, database), key), is_such))
       return section.site;
   return std::nullopt;
 }
@@ -101,8 +100,7 @@ bool Histories::read(const KeyName& name, Need need, std::size_t most) {
     for (; !kept.unread.empty(); kept.unread.pop_back()) {
       if (most-- == 0) return false;
       kept.last = kept.unread.back();
-      Writes writes = journal_.writes_from(kept.last, database);
-      const Write& write = *writes.next();
+      const Write write = journal_.write_at(kept.last, database);
       if (kept.history.list() == nullptr && is_list_write(write)) {
         goes_on = need.list = true;
         break;
@@ -119,9 +117,8 @@ bool Histories::read(const KeyName& name, Need need, std::size_t most) {
 
 void Histories::take(const KeyName& name, const Need& need, const Write& write, const Edit& edit,
                      const Author& by, Findings& found) {
-  Kept& kept = kept_.at(name);
-  kept.last = need.before;
-  take(kept, write, edit, by, need.data == nullptr, found);
+  kept_.at(name).last = need.before;
+  take(kept_.at(name), write, edit, by, need.data == nullptr, found);
 }
 
 void Histories::take(Kept& kept, const Write& write, const Edit& edit, const Author& by,

@@ -14,7 +14,9 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   if (by.site == site_ && edit.expired_at) has_own_expiry_ = true;
   if (by.site == site_ && is_by_client_) has_own_client_ = true;
   if (edit.removes_key()) remove_key(edit, by, found);
-  if (edit.begins_key) begin_key(edit, by);
+  // A whole key in a replay repeats data that other sites have held, so it can renew them.
+  if (edit.begins_key && (write.origin.time == 0 || write.origin.writer != 0)) renewals_.begin(by);
+  if (edit.begins_key && !edit.replaces) begin_key(by);
   const std::vector<Dot> beaten = beaten_by(edit, by);
   const bool is_void = !beaten.empty();
   if (edit.deadline) {
@@ -297,13 +299,7 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
 
 void KeyHistory::report_conflict(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
                                  Findings& found) const {
-  if (is_shown_) return;
-  found.conflicts.push_back({.kind = kind,
-                             .database = database_,
-                             .key = key_,
-                             .cell = std::string(cell.name),
-                             .lost = std::string(cell.value.substr(0, Conflict::kLostBytesMax)),
-                             .site = std::string(site)});
+  if (!is_shown_) found.conflicts.emplace_back(kind, database_, key_, cell, site);
 }
 
 }  // namespace banyan::active

@@ -137,7 +137,7 @@ class KeyHistory {
   void take_revival(const Write& write, const Edit& edit, const Author& by, bool applies);
   void revive_cells(const Write& write, const Edit& edit, const Author& by);
   void end_earlier_life(Beginning ended, const Edit& edit, const Author& by, Findings& found);
-  void begin_key(const Edit& edit, const Author& by);
+  void begin_key(const Author& by);
   void begin_field(Bytes name, const Author& by);
   const Revived& best_revival(const Cell& cell) const;
   void end_revivals(const Edit& removal, const Author& by, Findings& found);

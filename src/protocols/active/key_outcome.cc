@@ -94,7 +94,7 @@ void KeyHistory::show_cells(Block& out, Findings& found) {
   for (const Step& step : std::exchange(steps_, {})) {
     if (touched_.contains(step.cell)) continue;
     if (step.repairer) {
-      out.run(database_, Writes(step.command, database_, 0).next()->words);
+      out.run(database_, Writes(step.command, database_).first().words);
       replay(step.cell, &*step.repairer, out, found);
     } else if (type_ == Type::document) {
       run_edits({step.dot}, out, found);
@@ -117,10 +117,9 @@ void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   if (!cell.revivals.empty()) {
     const Revived& best = best_revival(cell);
     put(best.text, best.by.site);
-    Writes given(best.deadline, database_, 0);
-    if (const Write* const write = given.next();
-        write != nullptr &&
-        !outlive(cell.beginnings, best.by, read_edit(*write, 1).field_deadline()))
+    if (!best.deadline.empty() &&
+        !outlive(cell.beginnings, best.by,
+                 read_edit(Writes(best.deadline).first(), 1).field_deadline()))
       (void)run_change(best.deadline, name, out, found);
     return replay(name, &best.by, out, found);
   }
@@ -196,8 +195,7 @@ void KeyHistory::run_edits(std::set<Dot> dots, Block& out, Findings& found) {
 
 // Returns false if the change had no effect.
 bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& found) const {
-  Writes writes(command, database_, 0);
-  const Write& write = *writes.next();
+  const Write write = Writes(command, database_).first();
   if (equals_ignoring_case(write.words[0], "HPEXPIREAT"))
     return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
   if (write.name == short_name("hpersist"))
@@ -218,10 +216,7 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
   }
   // If both sites have created the same filter, nothing is lost, so no conflict is reported.
   if (edit.type != Type::filter)
-    found.conflicts.push_back({.kind = Conflict::Kind::increment,
-                               .database = database_,
-                               .key = key_,
-                               .cell = std::string(name)});
+    found.conflicts.push_back({Conflict::Kind::increment, database_, key_, {name}});
   return false;
 }
 

@@ -22,10 +22,8 @@ void KeyHistory::end_earlier_life(Beginning ended, const Edit& edit, const Autho
   take_cell({}, expiry, edit.cells[0], by, found);
 }
 
-// A value that replaces the key has a deadline of its own, which competes with the others.
-void KeyHistory::begin_key(const Edit& edit, const Author& by) {
-  renewals_.begin(by);
-  if (edit.replaces) return;
+// This is not for a value that replaces the key, whose own deadline competes with the others.
+void KeyHistory::begin_key(const Author& by) {
   beginnings_.add(by.dot);
   for (Deadline& each : deadlines_) {
     if (by.has_seen(each.dot) || !has_passed(each.at, by.dot)) continue;

@@ -18,12 +18,6 @@ thread_local bool is_in_write = false;
 
 bool is_among(Bytes name, Bytes names) { return names.contains(" " + std::string(name) + " "); }
 
-std::size_t find_word(const Call& call, Bytes word) {
-  for (std::size_t i = 2; i < call.size(); ++i)
-    if (call.is(i, word)) return i;
-  return 0;
-}
-
 // Other sites may have deleted a hash without a living field, together with its deadline.
 void expire_if_all_fields_have(Call& call, const store::Key& key) {
   commands::Context& context = call.db.context();
@@ -122,12 +116,11 @@ void mark_beginning(Call& call, Beginning beginning) {
     return effects.instead(words);
   }
   std::string logged = take_logged(call);
-  Writes writes(logged, 0, 0);
-  while (const Write* const write = writes.next()) {
-    const std::size_t word = write->keys().first;
-    if (word == 0 || write->words[word] != call.keys.back().text) continue;
-    const Bytes name = write->words[0];
-    if (read_edit(*write, word).removes_key()) break;  // it is logged as a whole value
+  for (const Write& write : Writes(logged)) {
+    const std::size_t word = write.keys().first;
+    if (word == 0 || write.words[word] != call.keys.back().text) continue;
+    const Bytes name = write.words[0];
+    if (read_edit(write, word).removes_key()) break;  // it is logged as a whole value
     std::ranges::copy(marked_name(name, beginning), logged.begin() + (name.data() - logged.data()));
     break;
   }
@@ -135,6 +128,12 @@ void mark_beginning(Call& call, Beginning beginning) {
 }
 
 }  // namespace
+
+std::size_t find_word(const Call& call, Bytes word, std::size_t from) {
+  for (std::size_t i = from; i < call.size(); ++i)
+    if (call.is(i, word)) return i;
+  return 0;
+}
 
 LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
   const bool writes = has(spec.flags, commands::Flag::write);
@@ -203,13 +202,12 @@ void LifetimeLog::Scope::share_expiries() {
   const std::string logged = take_logged(call_);
   std::string all;
   Bytes rest = logged;
-  Writes writes(logged, call_.db.number(), 0);
-  while (const Write* const write = writes.next()) {
-    all += Bytes(rest.data(), write->raw.data());
-    rest = Bytes(write->raw.data(), rest.data() + rest.size());
-    const Write::Keys keys = write->database == call_.db.number() ? write->keys() : Write::Keys();
-    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step) {
-      const Edit edit = read_edit(*write, i);
+  for (const Write& write : Writes(logged, call_.db.number())) {
+    all += Bytes(rest.data(), write.raw.data());
+    rest = Bytes(write.raw.data(), rest.data() + rest.size());
+    if (write.database != call_.db.number()) continue;
+    for (const std::size_t i : write.key_words()) {
+      const Edit edit = read_edit(write, i);
       const bool is_deletion = edit.action == Action::remove_key && edit.whole == 0;
       if (edit.is_emptied ? name.starts_with('h') : missing.erase(edit.key) > 0 && !is_deletion)
         all += Lifetime{edit.key}.expiry_command(call_.now());

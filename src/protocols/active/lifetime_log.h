@@ -11,6 +11,8 @@
 
 namespace banyan::active {
 
+std::size_t find_word(const commands::Call& call, Bytes word, std::size_t from = 2);  // or 0
+
 class LifetimeLog {
  public:
   struct Horizon {

@@ -4,7 +4,6 @@
 #include "data/values/stream.h"
 #include "protocols/active/document_edit.h"
 #include "resp/by_server.h"
-#include "resp/request_writer.h"
 
 namespace banyan::active {
 
@@ -34,7 +33,7 @@ std::size_t bytes_to_show(const store::Entry& entry, std::size_t writes) {
 // still has some of its elements must learn that the deadline is gone, because the next write here
 // creates the key without one.
 std::string deadline_command(Bytes key, const store::Entry* entry) {
-  if (entry == nullptr) return resp::encode_command({resp::kDeletionOfEmptied, key});
+  if (entry == nullptr) return encoded({resp::kDeletionOfEmptied, key});
   return Lifetime{key}.deadline_command(entry->expiry());
 }
 
@@ -45,9 +44,8 @@ bool run_unchanged(const Write& write, Bytes site, Block& out) {
   const std::optional<DocumentEdit> edit = DocumentEdit::of(write);
   if (!edit && is_obeyed(write) && data.run(write.database, write.words)) return true;
   if (needs_home(write))  // this site may run a version that lacks the command
-    data.on_conflict({Conflict::Kind::uncertain, write.database, std::string(write.words[1]), "",
-                      std::string(write.words[0].substr(0, Conflict::kLostBytesMax)),
-                      std::string(site)});
+    data.on_conflict(
+        {Conflict::Kind::uncertain, write.database, write.words[1], {"", write.words[0]}, site});
   if (!edit) return false;
   const auto command = edit->command_for(data.find(write.database, write.words[1]));
   if (command && *command != write.words) return out.run(write.database, *command), false;
@@ -71,7 +69,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy,
   run.may_revive = may_revive && run.may_answer;
   const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
                           !journal_.parkings().empty() || !section.had->is_one_span_of_all() ||
-                          Revival::may_be_in(section);
+                          section.contains(kRevivalPrefix);
   if (!is_indexed && out == nullptr) return run.taken;
   find_some_keys(section, some_keys_);
   if (is_indexed) {
@@ -89,40 +87,38 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy,
   if (out != nullptr) out->data().prefetch(some_keys_);
   // As long as every write runs unchanged, the section itself will be written to the log.
   const char* const begin = section.bytes.data();
-  Writes writes(section);
   Write previous;  // has only its place in the section
-  while (const Write* const write = writes.next()) {
+  for (const Write& write : Writes(section)) {
     run.out = out;
-    if (!previous.raw.empty() && !expiries_before(*write, run).empty()) {
+    if (!previous.raw.empty() && !expiries_before(write, run).empty()) {
       journal_.cut_last(previous);
       break;
     }
-    previous.raw = write->raw;
-    previous.position = write->position;
+    previous.raw = write.raw;
+    previous.position = write.position;
     std::optional<Block> outcome;
     if (out != nullptr) run.out = &outcome.emplace(out->data());
-    if (is_indexed && write->is_function()) journal_.add_function(*write);
+    if (is_indexed && write.is_function()) journal_.add_keyless(write);
     Handling handling = Handling::done;
-    if (is_indexed && write->is_flush())
-      take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
-    else if (write->is_function() && out != nullptr && run.lacks)
-      take_function(*write, run);
-    else if (write->is_local())
-      handling = take_local(*write, run);
+    if (is_indexed && write.is_flush())
+      take_flush(write, journal_.add_keyless(write), had.without(*section.had).empty(), run);
+    else if (write.is_function() && out != nullptr && run.lacks)
+      take_function(write, run);
+    else if (write.is_local())
+      handling = take_local(write, run);
     else
-      handling = is_indexed ? take(*write, run) : begin_anew(*write, run, Handling::as_it_is);
+      handling = is_indexed ? take(write, run) : begin_anew(write, run, Handling::as_it_is);
     if (out == nullptr) continue;
-    const bool has_run =
-        handling != Handling::done && run_unchanged(*write, section.site, *run.out);
-    if (!has_run && handling == Handling::as_it_is_or_merged && !DocumentEdit::of(*write))
-      merge(*write, run);
+    const bool has_run = handling != Handling::done && run_unchanged(write, section.site, *run.out);
+    if (!has_run && handling == Handling::as_it_is_or_merged && !DocumentEdit::of(write))
+      merge(write, run);
     if (!has_run && std::exchange(run.taken.is_verbatim, false))
-      out->add(section.database, Bytes(begin, write->raw.data()), write->database);
-    if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);
+      out->add(section.database, Bytes(begin, write.raw.data()), write.database);
+    if (has_run && !run.taken.is_verbatim) out->add(write.database, write.raw, write.database);
     out->add(*outcome);
-    run.taken.last_database = write->database;
+    run.taken.last_database = write.database;
     if (run.taken.answers.empty() || run.cover) continue;  // a replay is taken as a whole
-    journal_.cut_last(*write);
+    journal_.cut_last(write);
     break;
   }
   if (!run.cover) return run.taken;
@@ -133,7 +129,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy,
 
 void Merge::defuse(Answers& answers, Data& data) {
   for (auto& [database, commands] : answers)
-    if (const Command words = Writes(commands, 0, 0).next()->words;
+    if (const Command words = Writes(commands).first().words;
         words[0] != "XCLAIM" && words[0] != "XACK" && words[0] != "PEXPIREAT")
       commands = deadline_command(words[1], data.find(database, words[1]));
 }
@@ -143,20 +139,19 @@ void Merge::defuse(Answers& answers, Data& data) {
 bool Merge::read_ahead(const Run& run) {
   constexpr std::size_t kWritesAtOnce = 512;
   if (!may_read_ahead_) return false;
-  Writes writes(run.section);
-  while (const Write* const write = writes.next()) {
-    const std::size_t word = write->is_message() || write->is_local() ? 0 : write->keys().first;
+  for (const Write& write : Writes(run.section)) {
+    const std::size_t word = write.is_message() || write.is_local() ? 0 : write.keys().first;
     if (word == 0) continue;
-    const KeyName name{write->database, write->words[word]};
+    const KeyName name{write.database, write.words[word]};
     if (waiting_.contains(name)) continue;
-    const Author by = author_of(run.section, *write, name.second);
+    const Author by = author_of(run.section, write, name.second);
     const Journal::Ref last = journal_.last_of(name.first, name.second);
     const Histories::Need need{.from = run.window.context,
-                               .list = is_list_write(*write),
+                               .list = is_list_write(write),
                                .data = run.out != nullptr ? &run.out->data() : nullptr};
     if (by.had != nullptr &&
-        journal_.unseen_by(*write, by, last, run.window.unseen) == Journal::Unseen::other &&
-        (!is_plain_set(*write) || journal_.rival_sets(last, need.from, name.first).empty()) &&
+        journal_.unseen_by(write, by, last, run.window.unseen) == Journal::Unseen::other &&
+        (!is_plain_set(write) || journal_.rival_sets(last, need.from, name.first).empty()) &&
         (histories_.has(name) || journal_.has_many(last, need.from)) &&
         !histories_.read(name, need, kWritesAtOnce))
       return true;
@@ -207,8 +202,7 @@ std::optional<Merge::LatestSet> Merge::latest_set(std::span<const Journal::Ref> 
                                                   unsigned database, Bytes key) const {
   std::optional<LatestSet> latest;
   for (const Journal::Ref each : rivals) {
-    Writes writes = journal_.writes_from(each, database);
-    const Write& other = *writes.next();
+    const Write other = journal_.write_at(each, database);
     if (!is_plain_set(other) || other.words[1] != key) return std::nullopt;
     const Section section = journal_.at(journal_.number_of(each));
     const Dot dot{section.time, section.writer, other.position};
@@ -229,18 +223,15 @@ std::optional<bool> Merge::is_latest_set(const Write& write, Journal::Ref ref, c
   const bool wins = latest->dot < by.dot;
   const Bytes lost = wins ? latest->value : write.words[2];
   if (run.out != nullptr && !by.has_seen(latest->dot) && latest->value != write.words[2])
-    run.out->data().on_conflict({.database = write.database,
-                                 .key = std::string(key),
-                                 .lost = std::string(lost.substr(0, Conflict::kLostBytesMax)),
-                                 .site = std::string(wins ? latest->site : by.site)});
+    run.out->data().on_conflict(
+        {Conflict::Kind::value, write.database, key, {"", lost}, wins ? latest->site : by.site});
   return wins;
 }
 
 void Merge::merge(const Write& write, Run& run) {
-  const Write::Keys keys = write.keys();
-  for (std::size_t i = keys.first, number = 0; i < write.words.size(); i += keys.step, ++number)
-    if (const Edit edit = read_edit(write, i); edit.action != Edit::Action::none)
-      merge(write, edit, refs_[number], run);
+  for (std::size_t i = 0; i < refs_.size(); ++i)
+    if (const Edit edit = read_edit(write, write.key_words()[i]); edit.action != Action::none)
+      merge(write, edit, refs_[i], run);
 }
 
 void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run) {
@@ -317,13 +308,12 @@ void Merge::take_function(const Write& write, Run& run) {
   for (const Journal::Ref ref : journal_.functions()) {
     const SectionList::Header& other = journal_.sections().header(journal_.number_of(ref));
     if (other.time < dot.time || other.writer == dot.writer) continue;
-    Writes writes = journal_.writes_from(ref, write.database);
-    const Write& each = *writes.next();
+    const Write each = journal_.write_at(ref, write.database);
     if (const Dot at{other.time, other.writer, each.position}; at > dot)
       latest[each.raw] = std::max(latest[each.raw], at);
   }
   std::map<Dot, Command> commands;
-  for (const auto& [raw, at] : latest) commands[at] = Writes(raw, 0, 0).next()->words;
+  for (const auto& [raw, at] : latest) commands[at] = Writes(raw).first().words;
   for (auto& [at, words] : commands) {
     const std::uint64_t verb = words.size() > 2 ? short_name(words[1]) : 0;
     if (verb == short_name("load")) words = {words[0], words[1], "REPLACE", words.back()};
@@ -335,7 +325,7 @@ void Merge::take_function(const Write& write, Run& run) {
 
 // ---- Repairs, trimming and saved state.
 
-void Merge::write_repairs(Data& data, std::size_t bytes) {
+bool Merge::write_repairs(Data& data, std::size_t bytes) {
   Block out(data);
   for (std::size_t written = 0; !repairs_.empty() && written < bytes;) {
     const auto [name, cell] = std::move(repairs_.extract(repairs_.begin()).value());
@@ -348,7 +338,7 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
     out.add(database, command, database);
     written += command.size();
   }
-  out.commit();
+  return out.commit(), has_repairs();
 }
 
 void Merge::after_trim(const Progress& trimmed) {

@@ -55,8 +55,8 @@ class Merge {
   std::size_t waiting_bytes() const { return waiting_bytes_; }
   std::size_t memory_bytes() const { return histories_.memory_bytes() + repairs_.size() * 128; }
 
-  // Writes about `bytes` bytes of the pending repairs.
-  void write_repairs(Data& data, std::size_t bytes);
+  // Writes about `bytes` bytes of the pending repairs. Returns true if some are left.
+  bool write_repairs(Data& data, std::size_t bytes);
   Histories::Garbage take_garbage() { return histories_.take_garbage(); }
   void add_repair(MergeState::Repair repair) { repairs_.insert(std::move(repair)); }
   bool has_repairs() const { return !repairs_.empty(); }

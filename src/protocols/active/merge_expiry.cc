@@ -40,9 +40,8 @@ Merge::Handling Merge::begin_anew(const Write& write, const Run& run, Handling o
        std::ranges::count(std::span(write.words).subspan(3), short_name("nx"), short_name) > 0);
   if (run.out == nullptr || (marked == Beginning::none && !is_nx)) return otherwise;
   Block& out = *run.out;
-  const Write::Keys keys = write.keys();
   bool has_removed = false;
-  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step) {
+  for (const std::size_t i : write.key_words()) {
     Lifetime ended{write.words[i]};
     if (marked == Beginning::field && write.words.size() > 2) ended.field = write.words[2];
     const store::Entry* const entry = out.data().find(write.database, ended.key);
@@ -121,8 +120,10 @@ bool Merge::revive(const Write& write, const Edit& edit, const KeyName& name, Ru
     return true;
   }
   if (!is_repeated) data.set_aside(write.database, lifetime.value_in(*entry));
-  data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain, write.database,
-                    std::string(edit.key), std::string(lifetime.field.value_or(""))});
+  data.on_conflict({is_repeated ? Conflict::Kind::value : Conflict::Kind::uncertain,
+                    write.database,
+                    edit.key,
+                    {lifetime.field.value_or("")}});
   return false;
 }
 

@@ -32,14 +32,12 @@ bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::si
 // Adds the keys that `section` writes, and that a flush of these slots concerns.
 void add_flushed_keys(const Section& section, const Write& flush, const Slots& slots,
                       std::set<KeyName>& names) {
-  Writes writes(section);
-  while (const Write* const write = writes.next()) {
-    if (flush.name == short_name("flushdb") && write->database != flush.database) continue;
-    if (write->is_message() || write->is_local()) continue;
-    const Write::Keys keys = write->keys();
-    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-      if (slots.at(store::slot_of(write->words[i])) != nullptr)
-        names.emplace(write->database, write->words[i]);
+  for (const Write& write : Writes(section)) {
+    if (flush.name == short_name("flushdb") && write.database != flush.database) continue;
+    if (write.is_local()) continue;
+    for (const std::size_t i : write.key_words())
+      if (slots.at(store::slot_of(write.words[i])) != nullptr)
+        names.emplace(write.database, write.words[i]);
   }
 }
 

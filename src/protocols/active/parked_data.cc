@@ -28,16 +28,13 @@ bool ParkedData::restore_for(const Section& section, Block& out) {
   if (journal_.parkings().empty()) return read_until_.clear(), true;
   if (!journal_.index(journal_.end(), kReadBytesAtOnce)) return false;
   Block outcome(out.data());
-  Writes writes(section);
-  while (const Write* const write = writes.next()) {
-    const bool counts =
-        write->is_local() ? write->is_parking() && write->words.size() > 2 : !write->is_message();
-    const Write::Keys keys = counts ? write->keys() : Write::Keys();
-    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-      if (const Bytes key = write->words[i];
-          journal_.last_of(write->database + Journal::kParked, key) != 0 &&
-          (journal_.last_of(write->database, key) != 0 || !read_edit(*write, i).removes_key()))
-        restore({write->database, std::string(key)}, outcome, UINT64_MAX, section.site);
+  for (const Write& write : Writes(section)) {
+    if (write.is_final() || (write.is_parking() && write.words.size() <= 2)) continue;
+    for (const std::size_t i : write.key_words())
+      if (const Bytes key = write.words[i];
+          journal_.last_of(write.database + Journal::kParked, key) != 0 &&
+          (journal_.last_of(write.database, key) != 0 || !read_edit(write, i).removes_key()))
+        restore({write.database, std::string(key)}, outcome, UINT64_MAX, section.site);
   }
   return add_outcome(outcome, out), true;
 }
@@ -50,10 +47,9 @@ bool ParkedData::restore_early(const Progress& stable, UnixMs final_before, Data
     if (!journal_.index(journal_.end(), kReadBytesAtOnce)) break;
     const Section section = journal_.at(checked_until_ = *next);
     std::set<KeyName> names;
-    Writes writes(section);
-    while (const Write* const write = writes.next())
-      if (write->is_parking() && write->keys().first != 0 && deadline_of(*write) >= final_before)
-        names.emplace(write->database, write->words[1]);
+    for (const Write& write : Writes(section))
+      if (write.is_parking() && write.keys().first != 0 && deadline_of(write) >= final_before)
+        names.emplace(write.database, write.words[1]);
     bytes += section.bytes.size();
     for (const KeyName& name : names) restore_apart(name, data);
   }
@@ -81,7 +77,7 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Byte
   std::map<std::optional<Bytes>, Write> found;  // by field, so the key as a whole comes first
   bool is_removed = false, is_needed = entry == nullptr;
   for (Journal::Ref ref = last; ref > until && journal_.is_kept(ref); ref = journal_.before(ref)) {
-    const Write parking = *journal_.writes_from(ref, database).next();
+    const Write parking = journal_.write_at(ref, database);
     if (!parking.is_parking() || parking.words[1] != key) continue;
     const Author by = author_of(journal_.at(journal_.number_of(ref)), parking, key);
     const auto field = parking.words.size() > 2 ? std::optional(parking.words[2]) : std::nullopt;
@@ -89,7 +85,7 @@ void ParkedData::restore(const KeyName& name, Block& out, Journal::Ref end, Byte
     is_needed = is_needed || (field && deadline_of(parking) >= from);
     if (!is_needed && by.site == site_) return;
     for (; later > ref && !is_removed; later = journal_.before(later))
-      for (const Edit& edit : edits_of(*journal_.writes_from(later, database).next(), key)) {
+      for (const Edit& edit : edits_of(journal_.write_at(later, database), key)) {
         is_removed = is_removed || edit.removes_key() || edit.begins_key;
         for (const Edit::Cell& cell : edit.cells) written.insert(cell.name);
       }

@@ -208,7 +208,7 @@ bool Peers::trim(const Limit& limit, Data& data) {
     const bool is_forced = (bytes > limit.bytes || is_useless) && section.time <= limit.spared;
     if (end >= trimmable_end_ && !is_forced && !section.had->empty()) break;
     if (end - journal.first() == kSectionsAtOnce || traced > kTracedBytesAtOnce) {
-      Site::write_trim(to, stable, data, confirmed());
+      data.write_note(Note::trimmed, pack_all(to, stable, confirmed()));
       return true;
     }
     section.add_to(to);
@@ -218,7 +218,7 @@ bool Peers::trim(const Limit& limit, Data& data) {
   const Slots traced_slots = site_.rested().lacking(site_.trimmed());
   if (end > journal.first() || !traced_slots.without(stable.lacking(site_.trimmed())).empty() ||
       has_new_confirmation())
-    Site::write_trim(to, stable, data, confirmed());
+    data.write_note(Note::trimmed, pack_all(to, stable, confirmed()));
   return stable_end_ == look_end && look_end < journal.end();
 }
 

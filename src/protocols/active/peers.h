@@ -75,9 +75,7 @@ class Peers {
  public:
   explicit Peers(const Site& site) : site_(site) {}
 
-  void set_names(std::vector<std::string> names) { names_ = std::move(names); }
-  // The names of the other sites.
-  const std::vector<std::string>& names() const { return names_; }
+  void set_names(std::vector<std::string> others) { names_ = std::move(others); }
 
   // Records a report from another site. Returns false if this site lacks writes that it should have
   // received by now.

@@ -71,7 +71,7 @@ TEST(Rest, a_write_whose_rival_is_trimmed_does_not_mislead_the_merge) {
     const Progress first = sites[0].site().has();
     write_all(sites, 1, commands_in(each.kept));
     sites.exchange();
-    Site::write_trim(first, sites[0].site().has(), sites[0]);
+    sites[0].write_note(Note::trimmed, pack_all(first, sites[0].site().has(), Progress()));
     write_all(sites, 0, {{"PEXPIREAT", "k", "1800000000000"}});
     write_all(sites, 1, commands_in(each.later));
     ASSERT_TRUE(sites.settle());
@@ -167,7 +167,8 @@ void expect_stories(Kept theirs, Kept ours, std::initializer_list<CopyStory> sto
     write_all(sites, 0, commands_in(story.theirs));
     const Progress all = sites[0].site().has();
     if (theirs != Kept::in_journal)
-      Site::write_trim(all, theirs == Kept::at_rest ? all : Progress(), sites[0]);
+      sites[0].write_note(Note::trimmed,
+                          pack_all(all, theirs == Kept::at_rest ? all : Progress(), Progress()));
     write_all(sites, 1, commands_in(story.ours));
     sites[1].maintain(ours == Kept::in_journal ? SIZE_MAX : 0);
     sites[1].copy(sites[0]);
@@ -275,10 +276,10 @@ TEST(Copy, a_site_that_was_given_up_tells_what_may_have_been_the_later_write) {
   write_all(sites, 0, commands_in("MSET price sunday stock 1"));
   ASSERT_TRUE(sites.settle());
   write_all(sites, 1, commands_in("SET price monday; DEL stock"));
-  write_given_up({"b"}, sites[0]);
+  sites[0].write_note(Note::given_up, pack_all(std::set<std::string>{"b"}));
   write_all(sites, 0, commands_in("MSET price friday stock 2"));
   sites[0].maintain();
-  write_given_up({}, sites[0]);
+  sites[0].write_note(Note::given_up, pack_all(std::set<std::string>{}));
   EXPECT_EQ(copy_one(sites), 1U);
   EXPECT_EQ(sites[0].content(), (Keys{{"price", "monday"}}));
   EXPECT_EQ(sites[1].dropped, "[friday][2]");
@@ -288,13 +289,13 @@ TEST(Copy, a_site_that_was_given_up_for_hours_keeps_its_writes) {
   TestSites sites(2, true);
   write_all(sites, 1, {{"INCR", "n"}});
   ASSERT_TRUE(sites.settle());
-  write_given_up({"b"}, sites[0]);
+  sites[0].write_note(Note::given_up, pack_all(std::set<std::string>{"b"}));
   for (int hour = 0; hour < 3; ++hour) {
     for (const std::size_t site : {0U, 1U}) write_all(sites, site, {{"INCR", "n"}});
     sites[0].maintain();
     sites.advance(3'600'000);
   }
-  write_given_up({}, sites[0]);
+  sites[0].write_note(Note::given_up, pack_all(std::set<std::string>{}));
   sites[0].maintain();
   EXPECT_EQ(copy_one(sites), 1U);
   EXPECT_EQ(sites[0].content(), (Keys{{"n", "7"}}));

@@ -134,7 +134,7 @@ TEST_F(DamagedJournalDeathTest, the_index_is_not_used) {
   index->checksums.enable();
   shelf.end_move(*index, true);
   const Journal::Ref ref = journal.last_of(0, "k0");
-  EXPECT_EQ(journal.writes_from(ref, 0).next()->words[1], "k0");
+  EXPECT_EQ(journal.write_at(ref, 0).words[1], "k0");
   damage(index->data());
   EXPECT_DEATH(journal.number_of(ref), kDamage);
 }

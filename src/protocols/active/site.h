@@ -95,23 +95,16 @@ class Site {
 
   // ---- For a primary that has read all of its log. It also reads back what these functions write.
   static std::string stamp_text(Writer writer);  // for Log::stamp_with()
-  // `has_keys` means that the new slots contain keys. If the site has no state for those slots, the
-  // keys count as a history that no other site has.
-  static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
   // Records that this site lacks some of these writes, unless it knows of a loss in those slots. An
   // empty argument ends that knowledge.
   void write_lost(const Progress& lost, Data& data) const;
   // Writes nothing unless one of the moves is later than the one that this site knows.
   void write_home_moves(const HomeMoves& moves, Data& data) const;
-  // Removes the sections that `to` has from the journal. `stable` is what all sites have.
-  static void write_trim(const Progress& to, const Progress& stable, Data& data,
-                         const Progress& confirmed = {});
   // Raises the floor if that allows the site to forget a writer. `kept` is what all sites keep,
   // including those that were forgotten.
   void write_floor(const Progress& kept, Data& data) const;
   ParkedData& parked() { return merge_.parked(); }
-  // Returns true if some repairs are left.
-  bool write_repairs(Data& data, std::size_t bytes);
+  bool write_repairs(Data& data, std::size_t bytes) { return merge_.write_repairs(data, bytes); }
 
   enum class TakeResult : std::uint8_t {
     taken,  // the section was merged, or the site already had it
@@ -124,7 +117,7 @@ class Site {
   // Merges the section's writes to these slots. Call finish() before `out` is destroyed, and before
   // anything else is written.
   TakeResult take(const Section& section, const Slots& slots, Block& out);
-  void finish(Block& out);
+  void finish(Block& out) { finish(out, {}); }
   // Set this only if all sites are known to understand revivals. One that ignored them would come
   // to differ from the others.
   bool may_revive = false;
@@ -183,10 +176,5 @@ class Site {
   bool has_merged_ = false;  // the entries being read are those that take() wrote
   resp::RequestParser parser_;
 };
-
-void write_forget(const Slots& slots, Data& data);  // discards the state of these slots
-// What a primary logs about the other sites. Site::given_up() and Site::protocols() then return it.
-void write_given_up(const std::set<std::string>& sites, Data& data);
-void write_protocols(const Protocols& protocols, Data& data);
 
 }  // namespace banyan::active

@@ -57,7 +57,7 @@ class TestSite final : public Data {
     rules_.lifetimes().horizon.final_before = 0;
     conflicts.clear();
     dropped.clear();
-    Site::write_own_slots(Slots::all(), false, *this);
+    write_note(Note::slots, pack_all(Slots::all(), false));
   }
   // The replica goes on from a snapshot of itself, as a new writer.
   void fail_over() { load(replica_->save()); }
@@ -65,6 +65,10 @@ class TestSite final : public Data {
   Site& site() { return *site_; }
   Rules& rules() { return rules_; }
   Peers& peers() { return *peers_; }
+  std::vector<std::string> others() const {
+    std::vector<std::string> names = names_;
+    return std::erase(names, names_[number_]), names;
+  }
   std::vector<Section> sections() const {
     std::vector<Section> all;
     for (auto number = site_->journal().first(); number < site_->journal().end(); ++number)
@@ -231,9 +235,7 @@ class TestSite final : public Data {
     site_ = std::move(site);
     site_->may_revive = true;
     peers_.emplace(*site_);
-    std::vector<std::string> others = names_;
-    std::erase(others, names_[number_]);
-    peers_->set_names(others);
+    peers_->set_names(others());
     ++writer_;
   }
   // This site has all that the other has. See ExpiryHorizon.
@@ -241,7 +243,8 @@ class TestSite final : public Data {
     certain_[other.number_] = other.site().has().has(site_->trimmed()) ? other.clock() : 0;
     for (const Section& section : sections())
       for (std::size_t each = 0; each < names_.size(); ++each)
-        if (each != number_ && !section.is_in(each == other.number_ ? other.site().has() : peers_->has(names_[each])))
+        if (each != number_ &&
+            !section.is_in(each == other.number_ ? other.site().has() : peers_->has(names_[each])))
           certain_[each] = std::min(certain_[each], static_cast<UnixMs>(section.time / kTimePerMs));
     for (std::size_t each = 0; each < names_.size(); ++each)
       site_->parked().passed[names_[each]] = certain_[each];

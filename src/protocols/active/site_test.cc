@@ -31,7 +31,9 @@ TEST(SavedSite, has_the_state_of_its_cut_whatever_happens_to_the_journal) {
       [](TestSites& sites) { run_commands(sites[0], "SET later 1"); },
       [](TestSites& sites) { ASSERT_TRUE(sites.settle()); },
       [](TestSites& sites) { sites[0].maintain(100'000); },
-      [](TestSites& sites) { write_forget(Slots::of(0, 9000), sites[0]); },
+      [](TestSites& sites) {
+        sites[0].write_note(Note::replaced, Site("", {}).pack(Slots::of(0, 9000)));
+      },
       [](TestSites& sites) { sites[0].start(); }};
   for (const auto& event : events) {
     TestSites sites(2, true);

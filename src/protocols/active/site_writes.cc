@@ -16,48 +16,21 @@ constexpr std::ptrdiff_t kWritersMax = 16;
 
 Time floor_below(Time time, Time step) { return time < step ? 0 : (time / step - 1) * step; }
 
-void write_note(Note kind, Bytes content, Data& data) {
-  Block out(data);
-  out.note(0, kind, content);
-  out.commit();
-}
-
 }  // namespace
 
 std::string Site::stamp_text(Writer writer) {
   return note_text(Note::stamp, std::to_string(writer) + ":");
 }
 
-void Site::write_own_slots(const Slots& slots, bool has_keys, Data& data) {
-  write_note(Note::slots, pack_all(slots, has_keys), data);
-}
-
-void write_forget(const Slots& slots, Data& data) {
-  write_note(Note::replaced, Site("", {}).pack(slots), data);
-}
-
-void write_given_up(const std::set<std::string>& sites, Data& data) {
-  write_note(Note::given_up, pack_all(sites), data);
-}
-
-void write_protocols(const Protocols& protocols, Data& data) {
-  write_note(Note::protocols, pack_all(protocols), data);
-}
-
 void Site::write_lost(const Progress& lost, Data& data) const {
   Progress all = lost.only(has_.lacking(lost));
   if (!lost.empty() && all.without(has_.lacking(lost_)).empty()) return;
   if (!lost.empty()) all.add(lost_);
-  write_note(Note::lost, pack_all(all), data);
+  data.write_note(Note::lost, pack_all(all));
 }
 
 void Site::write_home_moves(const HomeMoves& moves, Data& data) const {
-  if (HomeMoves(home_moves_).add(moves)) write_note(Note::homes, pack_all(moves), data);
-}
-
-void Site::write_trim(const Progress& to, const Progress& stable, Data& data,
-                      const Progress& confirmed) {
-  write_note(Note::trimmed, pack_all(to, stable, confirmed), data);
+  if (HomeMoves(home_moves_).add(moves)) data.write_note(Note::homes, pack_all(moves));
 }
 
 // All sites have seen the writes that are at rest, so all their future writes will have later
@@ -80,12 +53,7 @@ void Site::write_floor(const Progress& kept, Data& data) const {
     return (is_apart && span.seen.floor() < floor) ||
            std::ranges::any_of(span.seen.dots(), [&](const Dot& dot) { return dot.time <= floor; });
   };
-  if (std::ranges::any_of(has.spans(), gains)) write_note(Note::floor, std::to_string(floor), data);
-}
-
-bool Site::write_repairs(Data& data, std::size_t bytes) {
-  merge_.write_repairs(data, bytes);
-  return merge_.has_repairs();
+  if (std::ranges::any_of(has.spans(), gains)) data.write_note(Note::floor, std::to_string(floor));
 }
 
 // ---- The writes of other sites.
@@ -135,8 +103,6 @@ std::optional<Position> Site::take_part(const Section& part, Block& out) {
   if (!taken.answers.empty()) finish(out, std::move(taken.answers));
   return section.to;
 }
-
-void Site::finish(Block& out) { finish(out, {}); }
 
 void Site::finish(Block& out, Merge::Answers answers) {
   merge_.finish(out, answers);

@@ -13,15 +13,13 @@ namespace {
 using values::StreamId;
 using values::StreamValue;
 
-std::string text_of(StreamId id) { return std::string(values::StreamIdText(id).text()); }
-
 // Returns the XADD command of each entry, by ID, starting at `from`.
 std::map<StreamId, std::string> entries_as_commands(const StreamValue& stream, Bytes key,
                                                     StreamId from) {
   std::map<StreamId, std::string> commands;
   for (values::StreamReader reader(stream, from, values::kStreamIdMax); reader.next();) {
     values::StreamEntry& entry = reader.entry();
-    std::vector<std::string> words{"XADD", std::string(key), text_of(entry.id)};
+    std::vector<std::string> words{"XADD", std::string(key), id_text(entry.id)};
     for (std::uint64_t i = 0; i < entry.pairs; ++i) {
       values::StreamEntry::Room room;
       const auto pair = entry.next_pair(room);
@@ -36,7 +34,7 @@ std::map<StreamId, std::string> entries_as_commands(const StreamValue& stream, B
 void delete_entries(const KeyPlace& place, const std::vector<StreamId>& ids) {
   if (ids.empty()) return;
   std::vector<std::string> words{"XDEL", std::string(place.key)};
-  for (const StreamId id : ids) words.push_back(text_of(id));
+  for (const StreamId id : ids) words.push_back(id_text(id));
   place.out.run(place.database, Command(words.begin(), words.end()));
 }
 
@@ -55,13 +53,12 @@ void forget_counts(const KeyPlace& place, StreamId inserted) {
     if (group.last_id >= inserted && group.entries_read != values::StreamGroup::kReadUnknown)
       groups.emplace_back(name, group.last_id);
   for (const auto& [name, id] : groups)
-    place.run({"XGROUP", "SETID", place.key, name, text_of(id)});
+    place.run({"XGROUP", "SETID", place.key, name, id_text(id)});
 }
 
 // Returns the words that follow the ID in an XADD command.
 std::string fields_of(Bytes command) {
-  Writes writes(command, 0, 0);
-  return fmt::format("{}", fmt::join(std::span(writes.next()->words).subspan(3), " "));
+  return fmt::format("{}", fmt::join(Writes(command).first().words | std::views::drop(3), " "));
 }
 
 }  // namespace
@@ -122,7 +119,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
       if (const Kept& lost = other.dot < added.dot ? other : added;
           fields_of(other.command) != fields_of(added.command))
         conflict = {
-            .cell = text_of(id), .lost = fields_of(lost.command), .site = std::string(lost.site)};
+            Conflict::Kind::value, 0, "", {id_text(id), fields_of(lost.command)}, lost.site};
     entries_[id].push_back(added);
     if (!is_shown) ++new_entries_, last_new_ = std::max(last_new_, id);
     additions_.emplace_back(by.dot, id);
@@ -206,7 +203,7 @@ void StreamHistory::make_anew(const KeyPlace& place) {
     place.out.run_all(place.database, std::ranges::max(values, {}, &Kept::dot).command);
   Id last;
   for (const auto& [dot, id] : additions_) last = std::max(last, id);
-  place.run({"XSETID", place.key, text_of(last)});
+  place.run({"XSETID", place.key, id_text(last)});
   std::ranges::sort(last_ids_, {}, &Kept::dot);
   for (const Kept& write : last_ids_) place.out.run_all(place.database, write.command);
 }
@@ -248,24 +245,25 @@ void StreamHistory::show_entries(const KeyPlace& place) {
     }
     delete_entries(place, later);
     // XSETID cannot lower the last ID below the highest deleted ID, so that is lowered first.
-    place.run({"XSETID", place.key, text_of(counters.last_id), "MAXDELETEDID", "0-1"});
-    place.run({"XSETID", place.key, text_of(added.begin()->first.previous().value_or(Id()))});
+    place.run({"XSETID", place.key, id_text(counters.last_id), "MAXDELETEDID", "0-1"});
+    place.run({"XSETID", place.key, id_text(added.begin()->first.previous().value_or(Id()))});
   }
   for (const auto& [id, command] : commands) place.out.run_all(place.database, command);
   stream = place.stream();
   const std::uint64_t count = counters.entries_added + new_entries_;
   if (stream != nullptr && (inserts_before_end || stream->counters().entries_added != count))
-    place.run({"XSETID", place.key, text_of(std::max(counters.last_id, stream->last_id())),
+    place.run({"XSETID", place.key, id_text(std::max(counters.last_id, stream->last_id())),
                "ENTRIESADDED", std::to_string(count), "MAXDELETEDID",
-               text_of(counters.max_deleted_id)});
+               id_text(counters.max_deleted_id)});
   if (!last.is_zero() && stream == nullptr)
-    place.run({"XADD", place.key, "MAXLEN", "0", text_of(last), "x", "y"});
+    place.run({"XADD", place.key, "MAXLEN", "0", id_text(last), "x", "y"});
   if (stream != nullptr && stream->last_id() < last)
-    place.run({"XSETID", place.key, text_of(last)});
+    place.run({"XSETID", place.key, id_text(last)});
   if (inserts_before_end) forget_counts(place, added.begin()->first);
 }
 
-// Applies the group to the keyspace, and returns the commands that mark its late entries. An entry that is already deleted here cannot become pending, so its delivery is acknowledged.
+// Applies the group to the keyspace, and returns the commands that mark its late entries. An entry
+// that is already deleted here cannot become pending, so its delivery is acknowledged.
 std::string StreamHistory::show_group(const KeyPlace& place, Bytes name, GroupHistory& group) {
   for (const Id id : changed_) group.on_entry(id);
   std::vector<Id> claimed;
@@ -278,13 +276,13 @@ std::string StreamHistory::show_group(const KeyPlace& place, Bytes name, GroupHi
   const Author nobody{{}, std::make_shared<const Seen>(), {}};
   for (const Id id : claimed)
     if (place.stream() != nullptr && !place.stream()->contains(id) && is_deleted(id, nobody))
-      resp::append_command(commands, {"XACK", place.key, name, text_of(id)});
+      resp::append_command(commands, {"XACK", place.key, name, id_text(id)});
   const std::string now = std::to_string(place.out.data().now());
   for (const Id id : ids)
     if (const auto entry = entries_.find(id);
         entry != entries_.end() && group.has_missed(id, entry->second.front().dot))
       resp::append_command(
-          commands, {"XCLAIM", place.key, name, streams::kLateConsumer, "0", text_of(id), "TIME",
+          commands, {"XCLAIM", place.key, name, streams::kLateConsumer, "0", id_text(id), "TIME",
                      now, "RETRYCOUNT", "0", "FORCE", "JUSTID"});
   return commands;
 }

@@ -116,26 +116,25 @@ Traces::SlotTraces Traces::compacted(const SlotTraces& traces) {
 
 void Traces::add(const Section& section, const Progress& known) {
   asked_.clear();
-  Writes writes(section);
   Edit last;
-  while (const Write* const write = writes.next()) {
-    const Record record{.owner = owner_of(section.site, write->database),
-                        .dot = write->first_dot(section),
-                        .cell = write->name == short_name("flushdb") ? 1U : 0U};
+  for (const Write& write : Writes(section)) {
+    const Record record{.owner = owner_of(section.site, write.database),
+                        .dot = write.first_dot(section),
+                        .cell = write.name == short_name("flushdb") ? 1U : 0U};
     const auto counts = [&](Slot slot) {
       return section.had->at(slot) != nullptr &&
              !(known.at(slot) && known.at(slot)->has(record.dot));
     };
-    for (auto slot = slots_.begin(); write->is_flush() && slot != slots_.end(); ++slot)
+    for (auto slot = slots_.begin(); write.is_flush() && slot != slots_.end(); ++slot)
       if (counts(slot->first)) add(record, slot->first);
-    if (write->is_function() && !section.had->empty())
-      add({.action = Edit::Action::deadline, .key = library_in(write->words)},
+    if (write.is_function() && !section.had->empty())
+      add({.action = Edit::Action::deadline, .key = library_in(write.words)},
           {.owner = owner_of(section.site, kLibraries), .dot = record.dot},
           section.had->spans()[0].first);
-    const Write::Keys keys = write->is_message() || write->is_derived() ? Write::Keys() : write->keys();
-    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-      if (const Slot slot = store::slot_of(write->words[i]); counts(slot)) {
-        Edit edit = read_edit(*write, i);
+    if (write.is_derived()) continue;
+    for (const std::size_t i : write.key_words())
+      if (const Slot slot = store::slot_of(write.words[i]); counts(slot)) {
+        Edit edit = read_edit(write, i);
         // The deletion of an empty key is of the same kind as the write that has emptied it. If
         // there is none, it only says that the key is missing.
         if (edit.is_emptied) edit.is_expiry = last.is_expiry;

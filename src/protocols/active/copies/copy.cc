@@ -46,12 +46,10 @@ Progress merge_again(const Site& site, Bytes packed, const SlotState& state, Blo
   // A section fits only if its author had seen all that is trimmed, and then we have that too.
   if (state.slots.without(site.has().lacking(state.trimmed)).empty()) return state.has;
   // Only a replay can bring back what a shared expiry has removed from the copy.
-  for (const Section& section : state.sections) {
-    Writes writes(section);
-    while (const Write* const write = section.is_in(site.has()) ? nullptr : writes.next())
-      if (write->note && !write->is_local() && read_edit(*write, write->keys().first).expired_at)
+  for (const Section& section : state.sections)
+    for (const Write& write : section.is_in(site.has()) ? Writes("") : Writes(section))
+      if (write.note && !write.is_local() && read_edit(write, write.keys().first).expired_at)
         return state.has;
-  }
   Site copied(site.name(), out.data().keyspace().secret());
   copied.postponed = &answers;
   Unpacker in(packed);

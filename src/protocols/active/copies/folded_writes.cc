@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "base/number.h"
-#include "resp/request_writer.h"
 
 namespace banyan::active {
 
@@ -34,10 +33,8 @@ std::string sum_command(const Write& first, long double sum) {
                              : edit.change == Change::sum
                                  ? std::to_string(static_cast<std::int64_t>(sum))
                                  : format_long_double(sum);
-  std::string command;
-  resp::append_command(command, add_command(edit.type, edit.key, {edit.cells[0].name, amount},
-                                            edit.change == Change::real_sum));
-  return command;
+  return encoded(add_command(edit.type, edit.key, {edit.cells[0].name, amount},
+                             edit.change == Change::real_sum));
 }
 
 }  // namespace
@@ -107,16 +104,15 @@ void FoldedWrites::pass_to(Bytes name, ReplayedKey& key) {
   key.ours.reserve(kept_.size());
   for (Kept& each : kept_) {
     if (each.is_stale && each.role == Role::sum)
-      each.command = sum_command(*Writes(each.command, 0, 0).next(), each.sum);
+      each.command = sum_command(Writes(each.command).first(), each.sum);
     if (each.is_stale && each.role != Role::sum) {
-      Command words{Writes(each.command, 0, 0).next()->words[0], name};
-      std::string text, command;
+      Command words{Writes(each.command).first().words[0], name};
+      std::string text;
       const bool is_text = short_name(words[0]) == short_name("append");
       for (const std::optional<std::string>& argument : each.arguments)
         if (argument) is_text ? void(text += *argument) : words.push_back(*argument);
       if (is_text) words.emplace_back(text);
-      resp::append_command(command, words);
-      each.command = std::move(command);
+      each.command = encoded(words);
     }
     key.ours.push_back(each.step);
     key.ours.back().command = each.command;

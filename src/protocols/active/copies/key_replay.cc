@@ -31,7 +31,7 @@ class KeyReplay {
     if (!removal_ && steps_.empty()) return true;
     begin(removal_ ? *removal_ : steps_[0]);
     // An addition to a key that had expired by then makes a new key.
-    if (!removal_ && Parsed(steps_[0]).edit.is_addition && has_expired({}, steps_[0]) &&
+    if (!removal_ && steps_[0].edit().is_addition && has_expired({}, steps_[0]) &&
         key_.is_contested())
       expire({name_});
     const bool existed = entry() != nullptr;
@@ -57,9 +57,7 @@ class KeyReplay {
   using Step = ReplayedKey::Step;
   using Id = values::StreamId;
   struct Parsed {
-    explicit Parsed(const Step& step)
-        : write(*Writes(step.command, 0, 0).next()),
-          edit(step.word == 0 ? Edit{.action = Action::remove_key} : read_edit(write, step.word)) {}
+    explicit Parsed(const Step& step) : write(Writes(step.command).first()), edit(step.edit()) {}
     bool is_by_index() const {
       return edit.action == Action::list && !edit.is_addition && write.name != short_name("lrem");
     }
@@ -111,16 +109,14 @@ class KeyReplay {
 
   // Traces do not say whether a client of theirs has deleted a part of the data that return.
   void report_return() {
-    if (key_.has_trimmed_rival)
-      data_.on_conflict({Conflict::Kind::uncertain, database_, std::string(name_)});
+    if (key_.has_trimmed_rival) data_.on_conflict({Conflict::Kind::uncertain, database_, name_});
   }
 
   // Takes the last removal of the key, and drops the steps before it.
   static std::optional<Step> take_removal(std::vector<Step>& steps) {
     std::ranges::stable_sort(steps, {}, &Step::dot);
-    const auto last = std::ranges::find_if(steps.rbegin(), steps.rend(), [](const Step& each) {
-      return Parsed(each).edit.removes_key();
-    });
+    const auto last = std::ranges::find_if(
+        steps.rbegin(), steps.rend(), [](const Step& each) { return each.edit().removes_key(); });
     const std::optional<Step> removal = last != steps.rend() ? std::optional(*last) : std::nullopt;
     steps.erase(steps.begin(), last.base());
     return removal;
@@ -132,17 +128,17 @@ class KeyReplay {
     if (removal_ && key_.has_trimmed_rival) return false;
     // Our merge has spared data that a run in the order of the times would take away.
     if (key_.has_concurrent_limit && key_.exists &&
-        (!key_.is_contested() || (removal_ && !Parsed(*removal_).edit.replaces)))
+        (!key_.is_contested() || (removal_ && !removal_->edit().replaces)))
       return false;
     if (removal_) {
       const std::optional<Step> rival = take_removal(key_.theirs);
       const auto has_value = [](const Step& step) {
-        return Parsed(step).edit.replaces || Parsed(step).edit.whole != 0;
+        return step.edit().replaces || step.edit().whole != 0;
       };
       if (rival && has_value(*rival) && has_value(*removal_)) {
-        if (!Parsed(*rival).edit.replaces || !Parsed(*removal_).edit.replaces) return false;
+        if (!rival->edit().replaces || !removal_->edit().replaces) return false;
         const Step& lost = rival->dot < removal_->dot ? *rival : *removal_;
-        report_value(lost, Parsed(lost).edit.cells[0]);
+        report_value(lost, lost.edit().cells[0]);
       }
       if (rival && (!has_value(*removal_) || (has_value(*rival) && rival->dot > removal_->dot)))
         removal_.reset();
@@ -168,7 +164,7 @@ class KeyReplay {
 
   // A removal that does not name its data must not remove what only they have.
   bool is_applied(const Step& removal) {
-    const Edit edit = Parsed(removal).edit;
+    const Edit edit = removal.edit();
     if (edit.is_expiry) return ends_by_ours_ || has_expired(edit, removal);
     return edit.replaces || edit.whole != 0 || key_.untraced_until == 0 ||
            (!key_.is_foreign && removal.word != 0);
@@ -191,7 +187,7 @@ class KeyReplay {
   }
 
   void remove_key(const Step& step) {
-    const Edit edit = Parsed(step).edit;
+    const Edit edit = step.edit();
     loses_theirs_ = key_.untraced_until != 0 && (!edit.is_expiry || ends_by_ours_) &&
                     entry() != nullptr &&
                     (step.dot.time < key_.untraced_until || edit.replaces || edit.whole != 0 ||
@@ -205,11 +201,7 @@ class KeyReplay {
   }
 
   void report_value(const Step& step, const Edit::Cell& lost) {
-    data_.on_conflict({.database = database_,
-                       .key = std::string(name_),
-                       .cell = std::string(lost.name),
-                       .lost = std::string(lost.value.substr(0, Conflict::kLostBytesMax)),
-                       .site = std::string(step.site)});
+    data_.on_conflict({Conflict::Kind::value, database_, name_, lost, step.site});
   }
 
   // Returns false if the write is lost.
@@ -255,7 +247,7 @@ class KeyReplay {
     const bool has_run = run_step(step);
     if (before != nullptr) return has_run;
     if (entry() == nullptr)
-      carried_deadline_ = Parsed(step).edit.deadline.value_or(carried_deadline_);
+      carried_deadline_ = step.edit().deadline.value_or(carried_deadline_);
     else if (carried_deadline_ != kNoExpiry)
       write({"PEXPIREAT", name_, std::to_string(carried_deadline_)});
     return has_run;
@@ -368,9 +360,7 @@ class KeyReplay {
       begin(step);
       if (added_.empty()) end_if_missing(each.edit);
       const Id id = *added_.insert(stream_id_in(each.edit.cells[0].name)).first;
-      std::string command;
-      resp::append_command(command, each.write.words);
-      out_.add_write(database_, command);
+      out_.add_write(database_, encoded(each.write.words));
       if (history.take(each.write, each.edit, {step.site, nothing, step.dot}, true, false) ||
           (stream() != nullptr && stream()->contains(id)))
         loses_theirs_ = true;
@@ -400,7 +390,7 @@ class KeyReplay {
 
   bool trim_stream(Bytes below) {
     while (key_.is_foreign && !added_.empty() && *added_.begin() < stream_id_in(below))
-      write({"XDEL", name_, values::StreamIdText(added_.extract(added_.begin()).value()).text()});
+      write({"XDEL", name_, id_text(added_.extract(added_.begin()).value())});
     if (key_.is_foreign || stream() == nullptr) return true;
     const std::uint64_t size = stream()->size();
     write({"XTRIM", name_, "MINID", below});
@@ -413,11 +403,10 @@ class KeyReplay {
     if (stream() == nullptr) return;
     std::set<Id> known;
     std::map<Bytes, Id> our_positions;
-    Writes writes(key_.value, 0, 0);
-    while (const Write* const each = writes.next()) {
-      if (each->name == short_name("xadd")) known.insert(stream_id_in(each->words[2]));
-      if (each->name == short_name("xgroup") && each->words[1] == "CREATE")
-        our_positions[each->words[3]] = stream_id_in(each->words[4]);
+    for (const Write& each : Writes(key_.value)) {
+      if (each.name == short_name("xadd")) known.insert(stream_id_in(each.words[2]));
+      if (each.name == short_name("xgroup") && each.words[1] == "CREATE")
+        our_positions[each.words[3]] = stream_id_in(each.words[4]);
     }
     for (const auto& [group, theirs] : their_positions_) {
       const Id ours = our_positions[group];
@@ -429,8 +418,8 @@ class KeyReplay {
             (ours < theirs ? added_.contains(id) : !known.contains(id)))
           late.push_back(id);
       for (const Id id : late)
-        write({"XCLAIM", name_, group, streams::kLateConsumer, "0", values::StreamIdText(id).text(),
-               "RETRYCOUNT", "0", "FORCE", "JUSTID"});
+        write({"XCLAIM", name_, group, streams::kLateConsumer, "0", id_text(id), "RETRYCOUNT", "0",
+               "FORCE", "JUSTID"});
     }
   }
 
@@ -482,11 +471,10 @@ void Replayed::run_all(unsigned number, Bytes commands, Time written) {
 }
 
 void Replayed::set_aside(unsigned number, Bytes value) {
-  const Command words = Writes(value, 0, 0).next()->words;
-  const Bytes lost = words.size() > 2 ? words[2].substr(0, Conflict::kLostBytesMax) : "";
+  const Command words = Writes(value).first().words;
   outcome.data().set_aside(number, value);
   outcome.data().on_conflict(
-      {Conflict::Kind::uncertain, number, std::string(words[1]), "", std::string(lost)});
+      {Conflict::Kind::uncertain, number, words[1], {"", words.size() > 2 ? words[2] : ""}});
 }
 
 }  // namespace banyan::active

@@ -32,8 +32,7 @@ bool LackedWrites::read(const Journal& journal, const KeyName& name, bool has_ri
     ++count_;
     if (!journal.is_kept(key.last)) continue;
     const Source& from = source(journal, journal.number_of(key.last));
-    Writes writes = journal.writes_from(key.last, database);
-    const Write& write = *writes.next();
+    const Write write = journal.write_at(key.last, database);
     work -= std::min(work, write.raw.size() / kBytesPerWork);
     if (add(name, key, from, write)) continue;
     key = {.writes = FoldedWrites(has_rivals), .may_fold = false};
@@ -64,8 +63,7 @@ bool LackedWrites::add(const KeyName& name, Key& key, const Source& from, const 
   const Seen* const seen = section.had->at(slot) != nullptr ? known_.at(slot) : nullptr;
   if (seen == nullptr || std::exchange(key.last_dot, dot) == dot) return true;
   std::vector<std::size_t> words(write.is_flush() ? 1 : 0);
-  const Write::Keys keys = write.keys();
-  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
+  for (const std::size_t i : write.key_words())
     if (write.words[i] == name.second) words.push_back(i);
   if (words.empty()) return true;
   if (seen->has(dot)) return note_shared(key, dot, write), true;

@@ -10,22 +10,17 @@ namespace {
 
 using Step = ReplayedKey::Step;
 
-Edit edit_of(const Step& step) {
-  if (step.word == 0) return {.action = Edit::Action::remove_key};
-  return read_edit(*Writes(step.command, 0, 0).next(), step.word);
-}
-
 bool have_deleted(const ReplayedKey& key) {
   return (key.has_trimmed_rival && key.their_times({}).is_deleted) ||
          std::ranges::any_of(key.theirs, [](const Step& step) {
-           const Edit edit = edit_of(step);
+           const Edit edit = step.edit();
            return edit.removes_key() && edit.is_by_client();
          });
 }
 
 // Returns true if the first of our writes went to data that both sides had.
 bool begins_with_shared(const ReplayedKey& key) {
-  return !key.ours.empty() && !edit_of(std::ranges::min(key.ours, {}, &Step::dot)).begins_key;
+  return !key.ours.empty() && !std::ranges::min(key.ours, {}, &Step::dot).edit().begins_key;
 }
 
 bool has_begun_anew(const ReplayedKey& key) { return key.their_times(Traces::kBeginning).put != 0; }
@@ -33,12 +28,12 @@ bool has_begun_anew(const ReplayedKey& key) { return key.their_times(Traces::kBe
 }  // namespace
 
 bool is_expiry_of_key(const Step& step) {
-  const Edit edit = edit_of(step);
+  const Edit edit = step.edit();
   return edit.removes_key() && edit.expired_at;
 }
 
 bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
-  const auto has_deadline = [](const Step& step) { return edit_of(step).deadline.has_value(); };
+  const auto has_deadline = [](const Step& step) { return step.edit().deadline.has_value(); };
   if (entry == nullptr || !key.is_contested() || key.is_foreign || key.has_trimmed_rival ||
       key.has_concurrent_limit || has_begun_anew(key) ||
       std::ranges::any_of(key.theirs, has_deadline))
@@ -46,7 +41,7 @@ bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
   bool is_shared = true, is_deleted = false;
   std::optional<UnixMs> ours;
   for (const Step& step : key.ours) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.removes_key() && edit.expired_at)
       return is_deleted || (is_shared && edit.expired_at == ours);
     is_deleted = is_deleted || (edit.removes_key() && edit.is_by_client());
@@ -59,13 +54,13 @@ bool ends_by_our_deadline(const ReplayedKey& key, const store::Entry* entry) {
 void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs now) {
   // If both sides have begun the key, and ours has ended, their lifetime must not save our data.
   if (has_begun_anew(key) && (!key.exists || has_passed(key.deadline, now)))
-    for (auto step = key.ours.end(); step != key.ours.begin() && !edit_of(step[-1]).removes_key();)
-      if (edit_of(*--step).begins_key) step = key.ours.erase(step, key.ours.end());
+    for (auto step = key.ours.end(); step != key.ours.begin() && !step[-1].edit().removes_key();)
+      if ((--step)->edit().begins_key) step = key.ours.erase(step, key.ours.end());
   if (entry == nullptr || entry->is_expired(now) ||
       (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) || have_deleted(key))
     return;
   std::erase_if(key.ours, [&](const Step& step) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     return edit.removes_key() && edit.expired_at &&
            (!entry->has_expiry() || entry->expiry() > *edit.expired_at);
   });
@@ -81,7 +76,7 @@ void drop_expired_fields(ReplayedKey& key, const store::Entry* entry, UnixMs now
   std::map<Bytes, Life> lives;
   std::ranges::stable_sort(key.ours, {}, &Step::dot);
   for (const Step& step : key.ours) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.type != Type::hash || edit.removes_key()) continue;
     for (const Edit::Cell& cell : edit.cells) {
       Life& life = lives[cell.name];
@@ -92,7 +87,7 @@ void drop_expired_fields(ReplayedKey& key, const store::Entry* entry, UnixMs now
     }
   }
   std::erase_if(key.ours, [&](const Step& step) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.type != Type::hash || edit.removes_key() || edit.cells.size() != 1) return false;
     const Life& life = lives[edit.cells[0].name];
     const Traces::Times theirs = key.their_times(edit.cells[0].name);
@@ -111,7 +106,7 @@ bool is_outlived(const Edit& field_deadline, Bytes field, const ReplayedKey& key
   if (*theirs != kNoExpiry) return *theirs > ours;
   return has_passed(ours, Dot{.time = changed.put}) ||
          std::ranges::any_of(key.theirs, [](const Step& step) {
-           return edit_of(step).change == Change::field_deadline;
+           return step.edit().change == Change::field_deadline;
          });
 }
 
@@ -124,7 +119,7 @@ std::optional<Step> find_lost_renewal(const ReplayedKey& key, const store::Entry
   if (key.is_revived) return std::ranges::max(key.ours, {}, &Step::dot);
   std::optional<Step> renewal;
   for (const Step& step : key.ours) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.removes_key()) return std::nullopt;
     if (edit.action == Edit::Action::deadline) renewal = step;
   }
@@ -143,11 +138,11 @@ std::vector<Step> their_other_writes(const ReplayedKey& key) {
   };
   std::map<Bytes, UnixMs> renewed;
   for (const Step& step : key.ours)
-    if (const Edit edit = edit_of(step); edit.change == Change::field_deadline)
+    if (const Edit edit = step.edit(); edit.change == Change::field_deadline)
       for (const Edit::Cell& cell : edit.cells) renewed[cell.name] = end_of(edit);
   std::vector<Step> steps = key.theirs;
   std::erase_if(steps, [&](const Step& step) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.removes_key() || edit.action == Edit::Action::deadline) return true;
     const auto is_outlived = [&](const Edit::Cell& cell) {
       return renewed[cell.name] > end_of(edit);
@@ -162,23 +157,22 @@ std::vector<Step> their_other_writes(const ReplayedKey& key) {
 LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, UnixMs now) {
   std::set<Bytes> renewed, expired;
   for (const Step& step : key.ours)
-    if (const Edit edit = edit_of(step); edit.change == Change::field_deadline)
+    if (const Edit edit = step.edit(); edit.change == Change::field_deadline)
       for (const Edit::Cell& cell : edit.cells) renewed.insert(cell.name);
   if (renewed.empty() || !key.exists || have_deleted(key)) return {};
   for (const Step& step : key.theirs) {
-    const Edit edit = edit_of(step);
+    const Edit edit = step.edit();
     if (edit.action != Edit::Action::remove && edit.action != Edit::Action::put) continue;
     for (const Edit::Cell& cell : edit.cells)
       edit.expired_at ? void(expired.insert(cell.name)) : void(renewed.erase(cell.name));
   }
   // A field that we have put needs nothing that they had.
   for (const Step& step : key.ours)
-    if (const Edit edit = edit_of(step); edit.begins_cells)
+    if (const Edit edit = step.edit(); edit.begins_cells)
       for (const Edit::Cell& cell : edit.cells) renewed.erase(cell.name);
   LostFields lost;
-  Writes writes(key.value, 0, 0);
-  while (const Write* const write = writes.next()) {
-    const Edit edit = read_edit(*write, 1);
+  for (const Write& write : Writes(key.value)) {
+    const Edit edit = read_edit(write, 1);
     for (const Edit::Cell& cell : edit.type == Type::hash ? edit.cells : decltype(edit.cells)()) {
       if (!renewed.contains(cell.name)) continue;
       if (Lifetime{edit.key, cell.name}.deadline_in(entry)) {
@@ -195,7 +189,7 @@ LostFields find_lost_fields(const ReplayedKey& key, const store::Entry* entry, U
       const Command words =
           edit.action == Edit::Action::put         ? put_command(Type::hash, edit.key, cell)
           : has_passed(edit.field_deadline(), now) ? remove_command(Type::hash, edit.key, cell.name)
-                                                   : write->words;
+                                                   : write.words;
       lost.commands.emplace_back(words.begin(), words.end());
     }
   }

@@ -50,29 +50,25 @@ void Replay::add_steps(const Section& section) {
   // If we have all that an earlier replay covers, its whole keys are obsolete.
   const Cover cover = section.cover().value_or(Cover());
   const Slots obsolete = cover.writes.without(has_.lacking(cover.writes));
-  Writes writes(section);
-  while (const Write* const write = writes.next()) {
-    const Dot dot{section.time, section.writer, write->position};
+  for (const Write& write : Writes(section)) {
+    const Dot dot{section.time, section.writer, write.position};
     const auto add = [&](auto& each, std::size_t word) {
       auto& [name, key] = each;
       const Slot slot = store::slot_of(name.second);
       const Seen* const seen = section.had->at(slot) != nullptr ? has_.at(slot) : nullptr;
-      const bool is_whole = cover.has_whole_keys && write->origin.writer == 0;
+      const bool is_whole = cover.has_whole_keys && write.origin.writer == 0;
       if (seen == nullptr || seen->has(dot)) return;
-      if (const std::optional<Fold> fold = Fold::in(*write))
+      if (const std::optional<Fold> fold = Fold::in(write))
         key.has_trimmed_rival = key.has_trimmed_rival || fold->is_split_by(*seen);
-      else if (!seen->has(write->first_dot(section)) && !(is_whole && obsolete.at(slot) != nullptr))
-        key.theirs.push_back(
-            {dot, write->first_dot(section), write->raw, word, section.site, false});
+      else if (!seen->has(write.first_dot(section)) && !(is_whole && obsolete.at(slot) != nullptr))
+        key.theirs.push_back({dot, write.first_dot(section), write.raw, word, section.site, false});
     };
-    for (auto each = keys_.begin(); write->is_flush() && each != keys_.end(); ++each)
-      if (write->name == short_name("flushall") || each->first.first == write->database)
+    for (auto each = keys_.begin(); write.is_flush() && each != keys_.end(); ++each)
+      if (write.name == short_name("flushall") || each->first.first == write.database)
         add(*each, 0);
-    if (write->is_message() || write->words[0] == resp::kDeletionOfEmptied || write->is_derived())
-      continue;
-    const Write::Keys keys = write->keys();
-    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-      if (const auto each = keys_.find(KeyName(write->database, write->words[i]));
+    if (write.words[0] == resp::kDeletionOfEmptied || write.is_derived()) continue;
+    for (const std::size_t i : write.key_words())
+      if (const auto each = keys_.find(KeyName(write.database, write.words[i]));
           each != keys_.end())
         add(*each, i);
   }
@@ -93,9 +89,11 @@ void Replay::report_flushes(const Progress& merged) {
   for (const auto& [ref, database] : flushes) {
     const Section section = journal.at(journal.number_of(ref));
     if (section.lacking_in(merged).at(slot) == nullptr) continue;
-    data_.on_conflict({Conflict::Kind::uncertain, database, "", "",
-                       upper(journal.writes_from(ref, database).next()->words[0]),
-                       std::string(section.site)});
+    data_.on_conflict({Conflict::Kind::uncertain,
+                       database,
+                       "",
+                       {"", upper(journal.write_at(ref, database).words[0])},
+                       section.site});
   }
 }
 
@@ -151,9 +149,7 @@ void Replay::write_key(const KeyName& name, ReplayedKey& key) {
     cover_.has_whole_keys = true;
     return;
   }
-  const auto is_local = [](const auto& step) {
-    return Writes(step.command, 0, 0).next()->is_local();
-  };
+  const auto is_local = [](const auto& step) { return Writes(step.command).first().is_local(); };
   if (key.their_time == 0 && key.untraced_until == 0 && std::ranges::all_of(key.theirs, is_local))
     key.theirs.clear();
   // A key that they have not changed must end with our value. If we lack it, although we have not

@@ -16,6 +16,9 @@ struct ReplayedKey {
     std::size_t word;  // the index of the key; 0 for a flush
     Bytes site;
     bool is_ours;
+    Edit edit() const {
+      return word == 0 ? Edit{Action::remove_key} : read_edit(Writes(command).first(), word);
+    }
   };
   std::string value;  // ours, as whole_commands()
   bool exists = false;

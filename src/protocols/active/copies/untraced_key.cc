@@ -26,9 +26,8 @@ struct Content {
 Content content_of(Bytes commands, UnixMs now = 0) {
   Content content;
   std::set<Bytes> expired;
-  Writes writes(commands, 0, 0);
-  while (const Write* const write = writes.next()) {
-    const std::vector<Bytes>& words = write->words;
+  for (const Write& write : Writes(commands)) {
+    const std::vector<Bytes>& words = write.words;
     if (const std::size_t step = words[0] == "HSET" ? 2 : 1; step == 2 || words[0] == "SADD") {
       for (std::size_t i = 2; i + step <= words.size(); i += step)
         content.unordered.emplace_back(words[0], words[i], words[i + step - 1]);
@@ -67,7 +66,7 @@ bool differs(Bytes name, const store::Entry* entry, Bytes value, UnixMs now) {
 bool decide_untraced_key(unsigned database, Bytes name, ReplayedKey& key, bool is_outdated,
                          Replayed& out) {
   Data& data = out.outcome.data();
-  const bool has_expired = key.deadline != kNoExpiry && key.deadline < data.now();
+  const bool has_expired = has_passed(key.deadline, data.now());
   // Returns true if the entry is our value, with a lifetime that either site may have renewed.
   const auto is_renewal = [&](const store::Entry& entry) {
     return !is_outdated && key.deadline != kNoExpiry && entry.has_expiry() &&

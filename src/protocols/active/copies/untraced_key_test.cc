@@ -24,16 +24,17 @@ void rebuild(TestSites& sites, std::size_t site, Bytes backup) {
   write_to(sites, site, backup);
   sites[site].log(0, resp::encode_command({"PING", note_text(Note::stamp, "0:0")}), 0);
   sites[site].fail_over();
-  Site::write_own_slots(Slots::all(), true, sites[site]);
+  sites[site].write_note(Note::slots, pack_all(Slots::all(), true));
 }
 
 // The site makes these writes while it has forgotten all others.
 void write_apart(TestSites& sites, std::size_t site, Bytes commands) {
-  const std::vector<std::string>& names = sites[site].peers().names();
-  write_given_up({names.begin(), names.end()}, sites[site]);
+  const std::vector<std::string> names = sites[site].others();
+  sites[site].write_note(Note::given_up,
+                         pack_all(std::set<std::string>{names.begin(), names.end()}));
   write_to(sites, site, commands);
   sites[site].maintain();
-  write_given_up({}, sites[site]);
+  sites[site].write_note(Note::given_up, pack_all(std::set<std::string>{}));
 }
 
 // Checks that both sites plan the same copy, and makes it.

@@ -18,7 +18,7 @@ void Journal::append(const Section& section) {
   const Position furthest = std::max(section.to, ends.empty() ? 0 : ends[ends.end() - 1].position);
   ends.push_back({furthest, end()}, section_room_);
   if (std::optional<Cover> cover = section.cover()) covers_[end()] = std::move(cover->writes);
-  if (section.may_park()) parkings_.push_back(end());
+  if (section.contains(kParkedMark)) parkings_.push_back(end());
   sections_.push_back(section, section_room_);
   if (!slots_.is_one_span_of_all()) slots_.add(section.had->slots());
 }

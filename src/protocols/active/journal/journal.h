@@ -78,8 +78,11 @@ class Journal {
   };
   // `has` holds all writes before the last section.
   Window window(const Progress& has) const;
-  // Returns the first section of `writer` that goes beyond `position`, or end() if there is none.
-  Number first_beyond(Writer writer, Position position) const;
+  // Returns the time of the writer's first section beyond this position, or UINT64_MAX.
+  Time time_after(Writer writer, Position position) const {
+    const Number number = first_beyond(writer, position);
+    return number < end() ? sections_.header(number).time : UINT64_MAX;
+  }
   // Returns the last section that has one of these dots in `slot`, or an earlier section.
   Number last_with(const Seen& dots, Slot slot) const;
 
@@ -92,8 +95,7 @@ class Journal {
   void take_over_last(Number unseen);
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
   void mark_has_seen_all() { places_.pushed().has_seen_all = 1; }  // marks the last ref
-  Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
-  void add_function(const Write& write) { functions_.push_back(add_place(end() - 1, write, {})); }
+  Ref add_keyless(const Write& write) { return add_keyless(end() - 1, write); }
 
   // Prefetches what add() reads for these keys, and their last writes in the sections starting at
   // `from`. Returns false if no key has more than a few writes.
@@ -132,7 +134,7 @@ class Journal {
   Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }
 
   Number number_of(Ref ref) const { return number_of(place(ref)); }
-  Writes writes_from(Ref ref, unsigned database) const;
+  Write write_at(Ref ref, unsigned database) const;
 
  private:
   struct Place {
@@ -175,12 +177,13 @@ class Journal {
   static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
+  Number first_beyond(Writer writer, Position position) const;  // end() if there is none
   bool is_on_disk_before(Ref ref, Number from) const;
   bool is_within(Ref ref, Number from) const {
     return is_kept(ref) && !is_on_disk_before(ref, from) && number_of(ref) >= from;
   }
   Ref add(Number number, const Write& write, Bytes key);
-  Ref add_flush(Number number, const Write& write);
+  Ref add_keyless(Number number, const Write& write);  // a flush or a FUNCTION command
   template <class Visit>
   bool any_last_of_runs(Number from, unsigned database, const Visit& visit) const;
   void add_flushes(Ref after, Ref before, Number from, unsigned database,

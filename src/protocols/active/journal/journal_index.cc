@@ -47,14 +47,11 @@ bool Journal::index(Number end, std::size_t bytes) {
     const Section section = at(indexed_);
     find_some_keys(section, some);
     (void)prefetch(some, UINT64_MAX);
-    Writes writes(section);
-    while (const Write* const write = writes.next()) {
-      if (write->is_flush()) add_flush(indexed_, *write);
-      if (write->is_function()) functions_.push_back(add_place(indexed_, *write, {}));
-      const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
-      for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-        if (!section.has_lost_slots || section.had->at(store::slot_of(write->words[i])) != nullptr)
-          add(indexed_, *write, write->words[i]);
+    for (const Write& write : Writes(section)) {
+      if (write.is_flush() || write.is_function()) add_keyless(indexed_, write);
+      for (const std::size_t i : write.key_words())
+        if (!section.has_lost_slots || section.had->at(store::slot_of(write.words[i])) != nullptr)
+          add(indexed_, write, write.words[i]);
     }
     done += section.memory_bytes();
     sections_.pass(indexed_);
@@ -169,9 +166,10 @@ Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
   return ref;
 }
 
-Journal::Ref Journal::add_flush(Number number, const Write& write) {
+Journal::Ref Journal::add_keyless(Number number, const Write& write) {
   const bool is_of_all = write.name == short_name("flushall");
   const Ref ref = add_place(number, write, {});
+  if (write.is_function()) return functions_.emplace_back(ref);
   Flush added{ref, is_of_all ? std::nullopt : std::optional(write.database), ref};
   if (!flushes_.empty() && flushes_.back().database == added.database) {
     const Section section = at(number), earlier = at(number_of(flushes_.back().ref));
@@ -254,11 +252,12 @@ Dot Journal::dot_of(Ref ref) const {
   return {section.time, section.writer, section.from + place(ref).begin + 1};
 }
 
-Writes Journal::writes_from(Ref ref, unsigned database) const {
+Write Journal::write_at(Ref ref, unsigned database) const {
   const Number number = number_of(ref);
   const SectionList::Header& section = sections_.header(number);
-  return {section.bytes().substr(place(ref).offset), database, section.from + place(ref).begin,
-          &sections_.begin_reading(number)};
+  return Writes(section.bytes().substr(place(ref).offset), database,
+                section.from + place(ref).begin, &sections_.begin_reading(number))
+      .first();
 }
 
 bool Journal::has_many(Ref last, Number from) const {

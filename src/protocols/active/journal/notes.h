@@ -15,7 +15,9 @@ namespace banyan::active {
 enum class Note : char {
   // These notes change the state of the site (site.h).
   stamp = 't',  // "writer:milliseconds" of the own writes that follow; writer 0: not a site
-  slots = 's',  // the slots that own writes belong to from here on
+  // The slots that own writes belong to from here on, and whether the new ones contain keys. Keys
+  // without a state count as a history that no other site has.
+  slots = 's',
   // A section of another writer. The rest of the transaction is the outcome of its merge.
   merged = 'm',
   // The complete state of some slots. The rest of the transaction holds their keys.
@@ -23,7 +25,7 @@ enum class Note : char {
   // Ends the outcome that `merged` or `replaced` began. Own writes follow in the same transaction,
   // because they must not be lost separately.
   own = 'o',
-  trimmed = 'r',    // the journal was trimmed
+  trimmed = 'r',    // the sections to trim, the stable writes, and the confirmed ones
   given_up = 'f',   // the sites for which no writes are kept
   homes = 'h',      // the homes that have moved (home_moves.h)
   lost = 'k',       // writes that are at rest in another site, and that this site was found to lack

@@ -63,4 +63,9 @@ inline std::set<std::string> unpack_names(Unpacker& in) {
   return names;
 }
 
+// A compressed message (active-compression) has the number 2, with which no other one begins, its
+// original length, and the output of liblzf. A damaged message is uncompressed to an empty one.
+std::string compressed(std::string message);  // returns it unchanged if that is no longer
+std::string uncompressed(std::string message);
+
 }  // namespace banyan::active

@@ -1,5 +1,6 @@
 #include "protocols/active/journal/section.h"
 
+#include "base/check.h"
 #include "base/number.h"
 #include "data/store/keyspace.h"
 #include "resp/request_writer.h"
@@ -50,15 +51,12 @@ Slots Section::lacking_in(const Progress& progress) const {
   });
 }
 
-bool Section::may_park() const {
-  return !bytes.empty() &&
-         ::memmem(bytes.data(), bytes.size(), kParkedMark.data(), kParkedMark.size()) != nullptr;
-}
-
 Section Section::narrowed(const Slots& slots, Position position, Parkings parkings) const {
   Progress fewer = had->only(slots);
   const bool has_all = fewer == *had;
-  if (has_all && position <= from && !has_lost_slots && (parkings == Parkings::kept || !may_park())) return *this;
+  if (has_all && position <= from && !has_lost_slots &&
+      (parkings == Parkings::kept || !contains(kParkedMark)))
+    return *this;
   Section part{.site = site,
                .writer = writer,
                .time = time,
@@ -74,21 +72,20 @@ Section Section::narrowed(const Slots& slots, Position position, Parkings parkin
       covered && position <= from && !covered->writes.only(slots).empty())
     end += (kept = covered->command()).size();
   unsigned selected = database;
-  Writes writes(*this);
-  while (const Write* const write = writes.next()) {
-    const Position begin = write->position - write->raw.size();
-    if (begin < part.from || !write->concerns(*part.had)) continue;
-    if (parkings == Parkings::omitted && write->is_parking()) continue;
-    if (kept.empty()) part.database = selected = write->database;
-    if (write->database != selected)
-      resp::append_command(kept, {"SELECT", std::to_string(write->database)});
-    if (begin != end || write->database != selected)
+  for (const Write& write : Writes(*this)) {
+    const Position begin = write.position - write.raw.size();
+    if (begin < part.from || !write.concerns(*part.had)) continue;
+    if (parkings == Parkings::omitted && write.is_parking()) continue;
+    if (kept.empty()) part.database = selected = write.database;
+    if (write.database != selected)
+      resp::append_command(kept, {"SELECT", std::to_string(write.database)});
+    if (begin != end || write.database != selected)
       resp::append_command(kept, {"PING", note_text(Note::gap, std::to_string(begin))});
-    kept += write->raw;
-    if (parkings == Parkings::shared && write->is_parking())
-      kept[kept.find("PING", kept.find(kParkedMark, kept.size() - write->raw.size()))] = 'p';
-    selected = write->database;
-    end = write->position;
+    kept += write.raw;
+    if (parkings == Parkings::shared && write.is_parking())
+      kept[kept.find("PING", kept.find(kParkedMark, kept.size() - write.raw.size()))] = 'p';
+    selected = write.database;
+    end = write.position;
   }
   part.owner = std::make_shared<std::string>(std::move(kept));
   part.bytes = *part.owner;
@@ -166,6 +163,11 @@ void find_some_keys(const Section& section, SomeKeys& keys) {
   for (const Write* write = nullptr; keys.size() < kKeysMax && (write = writes.next()) != nullptr;)
     if (const std::size_t first = write->keys().first)
       keys.emplace_back(write->database, write->words[first]);
+}
+
+Write Writes::first() {
+  CHECK(next() != nullptr);
+  return std::move(write_);
 }
 
 const Write* Writes::next() {

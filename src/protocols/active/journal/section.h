@@ -10,6 +10,8 @@
 
 #include <memory>
 
+#include <ranges>
+
 #include "protocols/active/journal/checksums.h"
 #include "protocols/active/journal/notes.h"
 #include "protocols/active/journal/progress.h"
@@ -54,6 +56,9 @@ struct Section {
   Bytes checked(std::size_t size = Bytes::npos) const {
     return checksums != nullptr ? checksums->check(bytes.substr(0, size)) : bytes.substr(0, size);
   }
+  bool contains(Bytes mark) const {  // does not check the bytes
+    return !bytes.empty() && ::memmem(bytes.data(), bytes.size(), mark.data(), mark.size());
+  }
   Dot last() const { return {time, writer, to}; }
   Progress needed() const;  // all writes that must be merged before this section
   std::optional<Cover> cover() const;
@@ -69,7 +74,6 @@ struct Section {
   // those that it has logged before a rollback count as shared.
   enum class Parkings : std::uint8_t { kept, omitted, shared };
   Section narrowed(const Slots& slots, Position position = 0, Parkings parkings = {}) const;
-  bool may_park() const;  // does not check the bytes
   std::size_t memory_bytes() const { return kHeaderBytes + bytes.size(); }
 
   void pack(Packer& out, bool with_bytes = true) const;
@@ -133,6 +137,12 @@ struct Write {
     std::size_t first = 0, step = SIZE_MAX / 2;
   };
   Keys keys() const;
+  auto key_words() const {  // the indexes of the keys, without a channel
+    const Keys all = is_message() ? Keys() : keys();
+    const std::size_t count = all.first == 0 ? 0 : (words.size() - all.first - 1) / all.step + 1;
+    return std::views::iota(0UZ, count) |
+           std::views::transform([all](std::size_t i) { return all.first + i * all.step; });
+  }
   bool concerns(const Slots& slots) const;
 };
 
@@ -156,7 +166,8 @@ class Writes {
  public:
   explicit Writes(const Section& section)
       : Writes(section.bytes, section.database, section.from, section.checksums) {}
-  Writes(Bytes bytes, unsigned database, Position from, const Checksums* checksums = nullptr)
+  explicit Writes(Bytes bytes, unsigned database = 0, Position from = 0,
+                  const Checksums* checksums = nullptr)
       : rest_(bytes), position_(from), checksums_(checksums) {
     write_.database = database;
   }
@@ -164,6 +175,17 @@ class Writes {
   // Returns null at the end. The result is valid until the next call, and its views are valid as
   // long as the bytes are.
   const Write* next();
+  Write first();  // requires that there is one
+
+  struct Iterator {
+    Writes& writes;
+    const Write* write;
+    const Write& operator*() const { return *write; }
+    void operator++() { write = writes.next(); }
+    bool operator==(std::default_sentinel_t) const { return write == nullptr; }
+  };
+  Iterator begin() { return {*this, next()}; }
+  static std::default_sentinel_t end() { return {}; }
 
  private:
   Bytes rest_;

@@ -53,7 +53,7 @@ constexpr Rule kFilterCommands[] = {
 
 // NX stays in the log of a new document, so that a replay spares one that this site had lost.
 Result<> set_document(Call& call, const Rules&) {
-  if (!has_word(call, 4, "NX") || call.db.peek(call.key()) != nullptr) return run_handler(call);
+  if (!find_word(call, "nx", 4) || call.db.peek(call.key()) != nullptr) return run_handler(call);
   TRY(const bool has_changed, changes(call));
   if (!has_changed) return {};
   Words words = logged(call);
@@ -70,9 +70,8 @@ Result<> set_documents(Call& call, const Rules&) {
   TRY_DO(run_handler(call));
   const std::string all(call.effects().encoded());
   call.effects().take_back();
-  Writes writes(Bytes(all).substr(call.effects().encoded().size()), 0, 0);
-  while (const Write* const write = writes.next()) {
-    Command words = write->words;
+  for (const Write& write : Writes(Bytes(all).substr(call.effects().encoded().size()))) {
+    Command words = write.words;
     const std::string marked = marked_name(words[0], Beginning::key);
     if (created.erase(words[1]) > 0) words[0] = marked;
     call.effects().instead(words);

@@ -37,10 +37,6 @@ constexpr Rule kKeyCommands[] = {
 
 constexpr TypeRules kKeyRules{Type::string, kKeyCommands};
 
-bool has_word(const Call& call, std::size_t from, Bytes word) {
-  return std::ranges::any_of(call.words.subspan(from), std::bind_front(equals_ignoring_case, word));
-}
-
 void log(Call& call, const Words& words) {
   call.effects().instead(Command(words.begin(), words.end()));
 }
@@ -58,9 +54,8 @@ Result<bool> changes(Call& call) {
 std::vector<Words> all_logged(const Call& call) {
   if (call.effects().verbatim()) return {{call.words.begin(), call.words.end()}};
   std::vector<Words> all;
-  Writes writes(call.effects().encoded(), 0, 0);
-  while (const Write* const write = writes.next())
-    all.emplace_back(write->words.begin(), write->words.end());
+  for (const Write& write : Writes(call.effects().encoded()))
+    all.emplace_back(write.words.begin(), write.words.end());
   return all;
 }
 
@@ -99,10 +94,9 @@ void log_whole(Call& call, unsigned database, const store::Key& key) {
   const bool is_other = database != call.db.number();
   const std::string commands = whole_commands(key.text, call.db.other(database).peek(key));
   if (is_other) call.effects().instead({"SELECT", std::to_string(database)});
-  Writes writes(commands, 0, 0);
-  while (const Write* const write = writes.next()) {
-    if (write->note) call.effects().instead({"PING", note_text(Note::whole, write->note->content)});
-    call.effects().instead(write->words);
+  for (const Write& write : Writes(commands)) {
+    if (write.note) call.effects().instead({"PING", note_text(Note::whole, write.note->content)});
+    call.effects().instead(write.words);
   }
   if (is_other) call.effects().instead({"SELECT", std::to_string(call.db.number())});
 }

@@ -13,7 +13,6 @@ using commands::Call;
 using Words = std::vector<std::string>;
 
 inline Result<> run_handler(Call& call) { return call.spec.run(call); }
-bool has_word(const Call& call, std::size_t from, Bytes word);
 void log(Call& call, const Words& words);
 void log_instead(Call& call, const Words& words);  // discards what the handler has logged
 // The commands that the handler wants to be logged, and the last of them.

@@ -14,8 +14,6 @@ const values::StreamValue* find_stream_value(Call& call) {
              : nullptr;
 }
 
-std::string id_text(values::StreamId id) { return std::string(values::StreamIdText(id).text()); }
-
 // The trim is logged with MAXLEN instead of MINID. On a Redis replica, MINID stops at a deleted
 // entry with a higher ID, and the merge leaves such entries in front of one that it has inserted
 // (stream_history.h).

@@ -13,8 +13,8 @@ Result<> set_string(Call& call, const Rules& rules) {
   TRY(const bool has_changed, changes(call));
   const store::Entry* const entry = has_changed ? call.db.peek(call.key()) : nullptr;
   if (entry == nullptr) return {};
-  if (entry->has_expiry() && has_word(call, 3, "NX")) rules.on_lock(call.arg(1));
-  if (call.size() == 5 && entry->has_expiry() && !has_word(call, 3, "KEEPTTL")) return {};
+  if (entry->has_expiry() && find_word(call, "nx", 3) != 0) rules.on_lock(call.arg(1));
+  if (call.size() == 5 && entry->has_expiry() && !find_word(call, "keepttl", 3)) return {};
   call.effects().take_back();
   log_whole(call, call.db.number(), call.key());
   return {};

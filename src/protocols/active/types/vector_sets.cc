@@ -43,11 +43,10 @@ constexpr TypeRules kVectorSetRules{
     .type = Type::vector_set,
     .commands = kVectorSetCommands,
     .remove = "VREM name",
-    .special_put = [](Bytes, Bytes value) { return Writes(value, 0, 0).next()->words; }};
+    .special_put = [](Bytes, Bytes value) { return Writes(value).first().words; }};
 
 vector_sets::Form form_in(Bytes value) {
-  const auto unpacked =
-      vector_sets::unpack(Writes(value, 0, 0).next()->words[vector_sets::kPackedWord]);
+  const auto unpacked = vector_sets::unpack(Writes(value).first().words[vector_sets::kPackedWord]);
   return unpacked ? unpacked->form : vector_sets::Form();
 }
 

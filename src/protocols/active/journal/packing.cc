@@ -1,4 +1,4 @@
-#include "protocols/active/compression.h"
+#include "protocols/active/journal/packing.h"
 
 #include <liblzf/lzf.h>
 
@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/lzf.h"
-#include "protocols/active/journal/packing.h"
 
 namespace banyan::active {
 
