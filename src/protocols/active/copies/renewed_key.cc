@@ -14,7 +14,10 @@ bool have_deleted(const ReplayedKey& key) {
   return (key.has_trimmed_rival && key.their_times({}).is_deleted) ||
          std::ranges::any_of(key.theirs, [](const Step& step) {
            const Edit edit = step.edit();
-           return edit.removes_key() && edit.is_by_client();
+           // The whole value of a replay has the time of an earlier write, and only repeats data.
+           const bool repeats = edit.whole != 0 && step.origin.writer == step.dot.writer &&
+                                step.origin.time != step.dot.time;
+           return edit.removes_key() && edit.is_by_client() && !repeats;
          });
 }
 
