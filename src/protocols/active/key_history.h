@@ -54,7 +54,9 @@ class KeyHistory {
   bool may_wait(const store::Entry* entry) const;
   void show(Block& out, Findings& found);
   // Returns the deadline that the key will have after show().
-  UnixMs deadline_of(const store::Entry& entry) const;
+  UnixMs deadline_of(const store::Entry& entry) const {
+    return has_new_deadline_ ? deadline() : entry.expiry();
+  }
 
   const ListHistory* list() const { return list_; }
   std::size_t memory_bytes() const;  // an estimate, without the list

@@ -18,10 +18,6 @@ bool KeyHistory::may_wait(const store::Entry* entry) const {
          entry != nullptr;
 }
 
-UnixMs KeyHistory::deadline_of(const store::Entry& entry) const {
-  return has_new_deadline_ ? deadline() : entry.expiry();
-}
-
 // The removal also removes the deadline. The data that this site has added concurrently were
 // written to a key that was going to expire, so they must not stay for ever.
 std::string KeyHistory::answer_to_removal(const Edit& edit, const Author& by, Data& data) const {

@@ -266,8 +266,7 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
 }
 
 void Merge::wait(const KeyName& name, const store::Entry* entry) {
-  const auto [place, is_new] = waiting_.try_emplace(name);
-  if (is_new && entry != nullptr)
+  if (const auto [place, is_new] = waiting_.try_emplace(name); is_new && entry != nullptr)
     waiting_bytes_ += place->second = bytes_to_show(*entry, histories_.length(name));
 }
 

@@ -228,7 +228,6 @@ void StreamHistory::show_removals(const KeyPlace& place) {
 
 void StreamHistory::show_entries(const KeyPlace& place) {
   std::map<Id, std::string> commands;
-  const Id last = last_new_;  // its entry may have been deleted again
   for (const Id id : changed_)
     if (const auto entry = entries_.find(id); entry != entries_.end())
       commands[id] = std::ranges::max(entry->second, {}, &Kept::dot).command;
@@ -255,10 +254,10 @@ void StreamHistory::show_entries(const KeyPlace& place) {
     place.run({"XSETID", place.key, id_text(std::max(counters.last_id, stream->last_id())),
                "ENTRIESADDED", std::to_string(count), "MAXDELETEDID",
                id_text(counters.max_deleted_id)});
-  if (!last.is_zero() && stream == nullptr)
-    place.run({"XADD", place.key, "MAXLEN", "0", id_text(last), "x", "y"});
-  if (stream != nullptr && stream->last_id() < last)
-    place.run({"XSETID", place.key, id_text(last)});
+  if (!last_new_.is_zero() && stream == nullptr)
+    place.run({"XADD", place.key, "MAXLEN", "0", id_text(last_new_), "x", "y"});
+  if (stream != nullptr && stream->last_id() < last_new_)
+    place.run({"XSETID", place.key, id_text(last_new_)});
   if (inserts_before_end) forget_counts(place, added.begin()->first);
 }
 

@@ -59,7 +59,7 @@ class StreamHistory {
   bool is_removed_ = false, is_made_ = false;
   std::set<Id> changed_;
   std::uint64_t new_entries_ = 0;  // includes entries that were deleted again
-  Id trimmed_below_, last_new_;
+  Id trimmed_below_, last_new_;    // the last new entry may have been deleted again
   std::vector<Bytes> new_last_ids_;
 };
 

@@ -25,7 +25,7 @@ class KeyReplay {
     if (!ends_by_ours_) drop_outlived_expiries(key_, entry(), data_.now());
     drop_expired_fields(key_, entry(), data_.now());
     const LostFields lost = find_lost_fields(key_, entry(), data_.now());
-    loses_ours_ = lost.has_conflict;
+    loses_ours_ = lost.has_conflict || may_await_revival(key_, data_.now());
     if (!lost.commands.empty()) report_return();
     if (!choose_steps()) return false;
     if (!removal_ && steps_.empty()) return true;
@@ -70,9 +70,7 @@ class KeyReplay {
   // Their writes run again only because of our removal.
   void begin(const Step& step) { out_.origin = (step.is_ours ? step : *removal_).origin; }
   bool write(const Command& words) {
-    Write given;
-    given.words = words;
-    given.name = short_name(words[0]);
+    const Write given{words, short_name(words[0])};
     end_if_missing(read_edit(given, given.keys().first));
     return out_.write(database_, words);
   }

@@ -63,9 +63,8 @@ void drop_outlived_expiries(ReplayedKey& key, const store::Entry* entry, UnixMs 
       (key.their_time == 0 && key.untraced_until == 0) || has_begun_anew(key) || have_deleted(key))
     return;
   std::erase_if(key.ours, [&](const Step& step) {
-    const Edit edit = step.edit();
-    return edit.removes_key() && edit.expired_at &&
-           (!entry->has_expiry() || entry->expiry() > *edit.expired_at);
+    return is_expiry_of_key(step) &&
+           (!entry->has_expiry() || entry->expiry() > *step.edit().expired_at);
   });
 }
 
@@ -132,6 +131,10 @@ std::optional<Step> find_lost_renewal(const ReplayedKey& key, const store::Entry
       (key.untraced_until == 0 &&
        (entry == nullptr ? key.their_time == 0 || key.has_trimmed_rival : has_begun_anew(key)));
   return is_dropped ? renewal : std::nullopt;
+}
+
+bool may_await_revival(const ReplayedKey& key, UnixMs now) {
+  return key.deadline > now && has_begun_anew(key) && begins_with_shared(key) && !have_deleted(key);
 }
 
 std::vector<Step> their_other_writes(const ReplayedKey& key) {

@@ -26,6 +26,8 @@ bool is_outlived(const Edit& field_deadline, Bytes field, const ReplayedKey& key
 // If they have dropped a key that we have renewed, returns the renewal.
 std::optional<ReplayedKey::Step> find_lost_renewal(const ReplayedKey& key,
                                                    const store::Entry* entry, UnixMs now);
+// Returns true if they may have merged our renewal only after they had begun the key anew.
+bool may_await_revival(const ReplayedKey& key, UnixMs now);
 // Returns their writes without those that concern the key's lifetime, in the order of their times.
 std::vector<ReplayedKey::Step> their_other_writes(const ReplayedKey& key);
 

@@ -102,11 +102,11 @@ inline Dot first_dot_of(const Dot& dot, const Dot& origin) {
 struct Write {
   std::vector<Bytes> words;
   std::uint64_t name = 0;  // short_name()
-  std::optional<NoteView> note;
-  Bytes raw;  // includes the note in front of the command
+  std::optional<NoteView> note{};
+  Bytes raw{};  // includes the note in front of the command
   unsigned database = 0;
   Position position = 0;
-  Dot origin;  // see Note::origin
+  Dot origin{};  // see Note::origin
 
   // Identifies the write of a client, also in a replay.
   Dot first_dot(const Section& in) const {
