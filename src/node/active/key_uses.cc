@@ -58,8 +58,9 @@ void KeyUses::walk(std::size_t keys) {
   for (std::size_t done = 0, steps = 0; done < keys && steps < keyspace.database_count(); ++steps) {
     cursor_ = keyspace.scan(database_, cursor_, keys - done,
                             [&](const store::Entry& entry) { ++done, report_if_used(entry); });
-    if (cursor_ == 0 && (database_ = (database_ + 1) % keyspace.database_count()) == 0)
-      previous_walk_began_ = std::exchange(walk_began_, context_.data.now());
+    if (cursor_ != 0) continue;
+    database_ = (database_ + 1) % keyspace.database_count();
+    if (database_ == 0) previous_walk_began_ = std::exchange(walk_began_, context_.data.now());
   }
 }
 

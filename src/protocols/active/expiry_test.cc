@@ -158,14 +158,14 @@ TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
 TEST(Expiry, an_overflow_neither_loses_a_renewal_nor_undoes_a_deletion_in_silence) {
   constexpr Bytes kField = "a PERSIST k; HPEXPIRE k 900 FIELDS 1 f | +60 | b! | ";
   constexpr Bytes kWithField = "HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f";
-  const std::string kDeleted = fmt::format("{}b DEL k", kField),
-                    kRemoved = fmt::format("{}b HDEL k f", kField);
+  const std::string deleted = fmt::format("{}b DEL k", kField),
+                    removed = fmt::format("{}b HDEL k f", kField);
   TestSites sites(2, true);
   for (const ExpiryStory& story :
        {ExpiryStory{"SADD k x y", "a PEXPIRE k 900 | +200 | b! | b SREM k z", "x y"},
         {"RPUSH k x", "a PEXPIRE k 900 | +200 | b! | b RPUSH k y; RPOP k", ""},
-        {kWithField, kDeleted, ""},
-        {kWithField, kRemoved, "f=1 g=2"}}) {
+        {kWithField, deleted, ""},
+        {kWithField, removed, "f=1 g=2"}}) {
     SCOPED_TRACE(story.steps);
     for (TestSite& site : sites) site.start();
     play(sites, fmt::format("a {}; PEXPIRE k 100", story.shared));
