@@ -526,7 +526,7 @@ constexpr CommandSpec kCommands[] = {
     {.name = "vlinks", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {-3}, .flags = Flag{4098}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "vrandmember", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {-2}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "vrange", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {-4}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
-    {.name = "vrem", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {3}, .flags = Flag{274877906945}, .keys = {{{KeyFlag{50}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
+    {.name = "vrem", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {3}, .flags = Flag{1}, .keys = {{{KeyFlag{50}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "vsetattr", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {4}, .flags = Flag{4101}, .keys = {{{KeyFlag{50}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "vsim", .summary = {}, .complexity = {}, .since = {}, .group = Group{20}, .arity = {-4}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "wait", .summary = {}, .complexity = {}, .since = {}, .group = Group{1}, .arity = {3}, .flags = Flag{33554496}, .categories = Category{4}},
