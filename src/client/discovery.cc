@@ -56,7 +56,13 @@ KnownTopology Discovery::known() const {
       (cluster_ && cluster_->has_recent_map()) || (slot_map_ && slot_map_->has_recent_map());
   KnownTopology known;
   for (const auto& group : groups_.all()) {
-    if (group->is_retired || group->primary == nullptr) continue;
+    if (group->is_retired) continue;
+    // Without a login, no server confirms that it is the primary. The Sentinels may still answer.
+    if (group->primary == nullptr) {
+      if (group->sentinels != nullptr && !group->sentinels->learned().empty())
+        known.watched.push_back({group->sentinels->identity(), {}, 0, group->sentinels->learned()});
+      continue;
+    }
     if (group->sentinels != nullptr && !group->is_in_doubt)
       known.watched.push_back({group->sentinels->identity(), group->primary->address(),
                                group->epoch, group->sentinels->learned()});

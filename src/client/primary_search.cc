@@ -57,7 +57,7 @@ void PrimarySearch::on_report(Group& group, const std::optional<Sentinels::Repor
     if (!group.is_in_doubt) return;
     if (group.primary != nullptr) return confirm(group, *group.primary, group.epoch);
     const auto* const known = deployment_.known.find(group.sentinels->identity());
-    if (known != nullptr && known->epoch >= group.epoch)
+    if (known != nullptr && known->primary != Address() && known->epoch >= group.epoch)
       confirm(group, servers_.data_server_at(known->primary), known->epoch);
     return;
   }

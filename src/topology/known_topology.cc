@@ -39,8 +39,15 @@ const KnownTopology::Watched* KnownTopology::find(Bytes identity) const {
 
 void KnownTopology::update(const KnownTopology& newer) {
   if (!newer.members.empty()) members = newer.members;
-  std::erase_if(watched, [&](const Watched& each) { return newer.find(each.identity) != nullptr; });
-  watched.insert(watched.end(), newer.watched.begin(), newer.watched.end());
+  for (const Watched& group : newer.watched) {
+    const auto old = std::ranges::find(watched, group.identity, &Watched::identity);
+    if (old == watched.end())
+      watched.push_back(group);
+    else if (group.primary == Address())
+      old->sentinels = group.sentinels;
+    else
+      *old = group;
+  }
 }
 
 std::string encode(const KnownTopology& known) {

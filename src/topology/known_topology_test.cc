@@ -35,5 +35,13 @@ TEST(KnownTopologyTest, an_update_keeps_what_it_is_silent_about) {
   EXPECT_EQ(known.find("other")->primary, at(6));
 }
 
+TEST(KnownTopologyTest, an_update_without_a_primary_changes_only_the_sentinels) {
+  KnownTopology known = example();
+  known.update({.members = {}, .watched = {{"shop a:1", {}, 0, {{at(8), "id8"}}}}});
+  EXPECT_EQ(known.find("shop a:1")->primary, at(2));
+  EXPECT_EQ(known.find("shop a:1")->epoch, 7);
+  EXPECT_EQ(known.find("shop a:1")->sentinels.at(0).id, "id8");
+}
+
 }  // namespace
 }  // namespace banyan::topology

@@ -1,6 +1,7 @@
 """A proxy that drains: what its checks report, and the notice that makes clients leave."""
 import os
 import signal
+import socket
 import subprocess
 
 from lib.haproxy import start_haproxy
@@ -9,7 +10,7 @@ from lib.nodes import ROOT, Nodes
 from lib.ports import free_ports
 from lib.prometheus import fetch
 from lib.proxy import Proxy, proxy_path, start_proxy, url_of
-from lib.resp import Client
+from lib.resp import Client, encode
 from lib.twemproxy import start_ours
 from lib.wait import wait_until
 from proxy.proxy_blocking_test import wait_blocked
@@ -78,22 +79,68 @@ def test_a_client_is_not_told_while_it_has_state_that_it_would_lose(nodes: Nodes
     assert watching.read_push()[0] == blocked.read_push()[0] == b"MOVING"
 
 
-def test_a_client_is_not_told_if_it_would_return_to_another_database(nodes: Nodes):
-    proxy = start_proxy(nodes, url_of(nodes.banyan()))
-    by_application, by_handshake, later = (asking(proxy) for _ in range(3))
-    by_application.call("SELECT", 3)
-    for client in (by_handshake, later):
-        client.call("CLIENT", "SETINFO", "LIB-NAME", "library")
-    later.call("SET", "key", 1)
-    for client in (by_handshake, later):
-        client.call("SELECT", 3)
-    for _ in range(2):
+def pushes_until_the_end(client: Client) -> list[list]:
+    pushes = []
+    while client.buffer or client.socket.recv(1, socket.MSG_PEEK):
+        pushes.append(client.read_push())
+    return pushes
+
+
+def test_only_a_client_whose_library_restores_its_state_is_told_to_move(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan(user=["app", "on", ">pw", "~*", "+@all"])))
+    settings = [("SELECT", 3), ("AUTH", "app", "pw"), ("CLIENT", "SETNAME", "shop"),
+                ("CLIENT", "DURABILITY", "quorum")]
+
+    def connect(*commands: tuple) -> Client:
+        client = proxy.client(protocol=3, timeout_s=30)
+        for words in commands:
+            client.call(*words)
+        return client
+    for is_replaced in (False, True):
+        library = ("CLIENT", "SETINFO", "LIB-NAME", "library")
+        movers = [connect(*settings, ASK, library), connect(settings[0], ASK, settings[0])]
+        others = [connect(ASK, library, words) for words in settings]
+        others.append(connect(("HIMPORT", "PREPARE", "users", "name"), ASK))
+        caching, plain = connect(("CLIENT", "TRACKING", "ON"), ASK), connect(settings[0])
+        if is_replaced:
+            replace(proxy)
+            assert proxy.process.wait(30) == 0
+            assert caching.read_push() == [b"invalidate", None]
         proxy.call("PROXY", "DRAIN")
-        assert by_handshake.read_push()[0] == b"MOVING"
-        assert not has_notice(by_application) and not has_notice(later)
-        before = int(proxy.info("server")["process_id"])
-        replace(proxy)
-        wait_until(lambda: not os.path.exists(f"/proc/{before}/exe"), "all have moved", 30)
+        assert [pushes_until_the_end(client) for client in others] == [[]] * len(others)
+        assert pushes_until_the_end(caching) == [[b"invalidate", None]]
+        assert all(map(has_notice, movers)) and not has_notice(plain)
+        proxy.call("PROXY", "RESUME")
+
+
+def test_a_slow_reader_gets_the_replies_to_all_writes_that_ran(nodes: Nodes):
+    server = nodes.banyan()
+    server.call("SET", "page", "x" * 1_000_000)
+    proxy = start_proxy(nodes, url_of(server), "--drain", "600000")
+    slow, witness = proxy.client(timeout_s=30), proxy.client()
+    slow.send_raw(encode("INCR", "n") + encode("GET", "page") + encode("INCR", "n"))
+    wait_until(lambda: server.call("GET", "n") == b"2", "both writes have run")
+    witness.call("PING")
+    os.kill(proxy.pid, signal.SIGTERM)
+    assert witness.is_closed_by_peer(30)
+    slow.send("INCR", "n")
+    assert [slow.answer(), len(slow.answer()), slow.answer()] == [1, 1_000_000, 2]
+    assert slow.is_closed_by_peer(30) and proxy.process.wait(30) == 0
+    assert server.call("GET", "n") == b"2"
+
+
+def test_the_end_waits_for_a_transaction_and_takes_a_blocking_command_back(nodes: Nodes):
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server), "--drain", "600000")
+    writer, blocked = proxy.client(), proxy.client()
+    assert writer.pipeline([("MULTI",), ("RPUSH", "jobs", "job")]) == ["OK", "QUEUED"]
+    blocked.send("BLPOP", "jobs", 0)
+    wait_blocked(server, 1)
+    os.kill(proxy.pid, signal.SIGTERM)
+    assert blocked.is_closed_by_peer(30)
+    assert writer.call("EXEC") == [1]
+    assert proxy.process.wait(30) == 0
+    assert server.call("LLEN", "jobs") == 1
 
 
 def test_no_address_is_made_up(nodes: Nodes):

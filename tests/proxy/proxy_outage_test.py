@@ -306,7 +306,7 @@ def test_no_failure_has_the_code_of_a_wrong_request(nodes: Nodes):
     for words in (("GET", "key"), ("INCR", "key"), ("SCAN", 0), ("DBSIZE",), ("SELECT", 1),
                   ("EVAL", "return 1", 1, "key"), ("WATCH", "key"), ("CLIENT", "LIST"),
                   ("SUBSCRIBE", "news")):
-        asked = proxy.client(timeout_s=30) if words[0] == "SELECT" else client
+        asked = proxy.client(timeout_s=30) if words[0] in ("SELECT", "WATCH") else client
         reply = asked.pipeline([words])[0]
         assert str(reply).startswith("TRYAGAIN ") or words[0] == "SUBSCRIBE" and \
             reply[0] == b"subscribe", (words, reply)
@@ -322,6 +322,7 @@ def test_a_connection_ends_if_an_outage_keeps_it_from_setting_its_state(nodes: N
     cases = [(proxy.client(timeout_s=30), ("SELECT", 3)),
              (proxy.client(timeout_s=30), ("AUTH", "app", "secret")),
              (proxy.client(timeout_s=30), ("CLIENT", "DURABILITY", "quorum")),
+             (proxy.client(timeout_s=30), ("WATCH", "k")),
              (proxy.client(timeout_s=30, protocol=3), ("CLIENT", "TRACKING", "ON"))]
     server.kill()
     for client, words in cases:

@@ -7,6 +7,8 @@ from dashboard.dashboard_operations_test import carry_out, wait_job
 from dashboard.sharded_test import slot_of, start_groups
 from lib.cluster import make_cluster, wait_ok
 from lib.nodes import Node, Nodes
+from lib.ports import free_ports
+from lib.prometheus import fetch
 from lib.proxy import start_proxy
 from lib.resp import Client
 from lib.wait import wait_until
@@ -91,6 +93,41 @@ def test_the_sentinel_of_the_url_may_be_gone(nodes: Nodes):
     store_keys(proxy)
     sentinel.kill()
     check_is_served(proxy)
+
+
+def test_a_standby_knows_all_sentinels_although_only_its_clients_can_log_in(nodes: Nodes):
+    primary, sentinels, page = nodes.banyan(requirepass="pw"), [], free_ports(1)
+    for name in ("first", "second"):
+        sentinels.append(sentinel := Node(primary.program, nodes.folder / name, {}))
+        sentinel.config = sentinel.folder / "sentinel.conf"
+        sentinel.config.write_text(f"sentinel monitor shop 127.0.0.1 {primary.port} 1\n"
+                                   "sentinel auth-pass shop pw\n")
+        nodes.nodes.append(sentinel)
+        sentinel.start("--sentinel")
+    proxy = start_proxy(nodes, f"redis+sentinel://{sentinels[0].address}/shop", "--workers", "2",
+                        "--metrics", str(page))
+    wait_until(lambda: proxy.info("server")["proxy_knows_all_servers"] == "1", "it knows", 30)
+    assert fetch(page, "/health").status == 200
+    sentinels[0].kill()
+    with Client(proxy.port, timeout_s=30) as client:
+        refusals = client.pipeline([("GET", "k"), ("SELECT", 1), ("WATCH", "k")])
+        assert [str(reply).split()[0] for reply in refusals] == ["NOAUTH"] * 3
+        assert client.pipeline([("AUTH", "pw"), ("SET", "k", 1)]) == ["OK", "OK"]
+
+
+def test_a_standby_says_that_it_cannot_learn_the_nodes_of_a_cluster(nodes: Nodes):
+    (seed, _), _ = make_cluster(nodes, 2, 0, user=USER)
+    seed.call("CONFIG", "SET", "requirepass", "secret")
+    page = free_ports(1)
+    proxy = start_proxy(nodes, f"redis+cluster://{seed.address}", "--metrics", str(page))
+    wait_until(lambda: "knows only the Sentinels or nodes in its URL" in proxy.log(), "it warns")
+    health = fetch(page, "/health")
+    assert health.status == 200 and "knows only" in health.body
+    assert proxy.info("server")["proxy_knows_all_servers"] == "0"
+    assert proxy.error_of("GET", "k").startswith("NOAUTH")
+    proxy.call("AUTH", "reports", "pw")
+    wait_until(lambda: "now knows all its servers" in proxy.log(), "it has learned them")
+    assert "knows only" not in fetch(page, "/health").body
 
 
 def messages_until_end(listener: Client, proxy: Node) -> list[tuple[bytes, bytes]]:

@@ -10,6 +10,7 @@ from .common import CACHE, DevError, run, say
 PACKAGES = {
     "redis": ["redis-server=8.8"],
     "valkey": ["valkey-server=9.1"],
+    "redis-py": ["python=3.11", "redis-py=7.4"],
     "seaweedfs": ["seaweedfs=4.18"],
     "minio": ["minio-server=2025.01.20"],
     "rclone": ["rclone=1.73"],

@@ -5,6 +5,7 @@
 
 #include "base/password_file.h"
 #include "client/url.h"
+#include "net/delivery.h"
 #include "net/kernel_env.h"
 #include "options/digest.h"
 #include "options/options_file.h"
@@ -63,7 +64,7 @@ int main(int argc, char** argv) {
   parsed->settings.operation.options_digest = digest;
   proxy::Succession::Link predecessor = proxy::Succession::find_predecessor();
   net::KernelEnv env;
-  proxy::Proxy proxy(env, parsed->settings);
+  proxy::Proxy proxy(env, parsed->settings, net::finish_sending);
   proxy::StatusPages pages(env, proxy);
   proxy::Succession succession(
       env, proxy, arguments, std::move(predecessor),

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "base/version.h"
+#include "net/delivery.h"
 #include "net/kernel_env.h"
 #include "options/passwords.h"
 #include "options/render.h"
@@ -42,7 +43,7 @@ class Service {
       : options_(options),
         warnings_(settings.warnings),
         operation_(settings.operation),
-        proxy_(env_, settings),
+        proxy_(env_, settings, net::finish_sending),
         port_(env_, proxy_, name_of_host(env_.files())),
         pages_(env_, proxy_),
         succession_(env_, proxy_, command, std::move(predecessor),

@@ -189,15 +189,20 @@ void Succession::end(Duration drain) {
   begin_drain(proxy_.main_worker(), deadline, [this, deadline] { close_clients_by(deadline); });
 }
 
-// Stops the proxy when its clients have left, or at the deadline. Any remaining clients go through
-// the steps of a handover, but there is no successor to take them, so their connections are closed.
+// Closes the remaining connections when the clients that can move have left, or at the deadline.
 void Succession::close_clients_by(Instant deadline) {
-  count_leaving_clients(proxy_.main_worker(), [this, deadline](std::size_t count) {
+  wait_for_clients(deadline, [this] {
+    proxy_.stop_listening();
+    close_all_clients(proxy_.main_worker(),
+                      [this] { wait_for_clients(Instant::max(), [this] { env_.stop(0); }); });
+  });
+}
+
+void Succession::wait_for_clients(Instant deadline, const std::function<void()>& then) {
+  count_leaving_clients(proxy_.main_worker(), [this, deadline, then](std::size_t count) {
     Loop& loop = env_.main_loop();
-    if (count == 0 || loop.now() >= deadline)
-      return proxy_.hand_over([](const std::string&, std::unique_ptr<Stream>) {},
-                              [this] { env_.stop(0); });
-    loop.call_after(kLeavingCheck, [this, deadline] { close_clients_by(deadline); });
+    if (count == 0 || loop.now() >= deadline) return then();
+    loop.call_after(kLeavingCheck, [this, deadline, then] { wait_for_clients(deadline, then); });
   });
 }
 

@@ -63,6 +63,7 @@ class Succession final : private net::Source {
   void pack(Bytes text, std::unique_ptr<Stream> stream);
   void send_messages();
   void close_clients_by(Instant deadline);
+  void wait_for_clients(Instant deadline, const std::function<void()>& then);
   void stay_with_encrypted();
   void receive_messages();
   void end_link();

@@ -25,7 +25,12 @@ std::string error_of_server(const Error& error) {
   for (const Bytes verb : {"HELLO: ", "AUTH: ", "SELECT: ", "CLIENT: "})
     if (const std::size_t at = text.find(verb); at != Bytes::npos)
       return text.substr(at + verb.size());
-  return {};
+  return demand_for_login(error);
+}
+
+void adopt(Client& client, const Access& access, Change change) {
+  client.enter(access);
+  if (change == Change::database) client.login().set_selected(true);
 }
 
 // Tries a new access at a server, because only a server knows whether it is allowed. The client
@@ -33,14 +38,14 @@ std::string error_of_server(const Error& error) {
 class LoginRequest final : public client::Answer {
  public:
   LoginRequest(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text,
-               bool is_login)
+               Change change)
       : client_(client),
         pool_(client.login().pool()),
         pending_(pending),
         backend_(backend),
         access_(std::move(access)),
         text_(text),
-        is_login_(is_login) {}
+        change_(change) {}
 
   // A failed AUTH keeps the current user.
   void start() {
@@ -55,9 +60,9 @@ class LoginRequest final : public client::Answer {
 
   void on_reply(Bytes reply) override {
     const std::unique_ptr<LoginRequest> self(this);
-    if (access_.has_own_login() && reply[0] == '-') return refuse(reply);
+    if (access_.has_own_login() && reply[0] == '-') return refuse(reply, change_ == Change::login);
     backend_.is_accepted = true;
-    if (pending_.is_awaited()) client_.enter(access_);
+    if (pending_.is_awaited()) adopt(client_, access_, change_);
     pending_.on_reply(text_);
   }
   void on_failure(const client::Failure& failure) override {
@@ -65,14 +70,14 @@ class LoginRequest final : public client::Answer {
     const std::string said = error_of_server(failure.error);
     // A wrong password that this command has not given is an obstacle, and no answer to it.
     const bool is_final = !said.empty() && failure.error.code() == Errc::custom &&
-                          (is_login_ || !said.starts_with("WRONGPASS"));
-    if (!is_final && pending_.is_awaited()) client_.connection().end_later();
-    refuse(said.empty() ? encode_failure(pool_.pool(), {failure.error, false})
-                        : encode_error(said));
+                          (change_ == Change::login || !said.starts_with("WRONGPASS"));
+    refuse(said.empty() ? encode_failure(pool_.pool(), {failure.error, false}) : encode_error(said),
+           is_final);
   }
 
  private:
-  void refuse(Bytes error) {
+  void refuse(Bytes error, bool is_final) {
+    if (!is_final && pending_.is_awaited()) client_.dismiss();
     pool_.on_refused(access_);
     pending_.on_reply(error);
   }
@@ -83,7 +88,7 @@ class LoginRequest final : public client::Answer {
   Backend& backend_;
   const Access access_;
   const std::string text_;
-  const bool is_login_;
+  const Change change_;
 };
 
 // If the proxy checks the password itself, the new user takes effect at once, and so must that
@@ -92,7 +97,9 @@ bool log_in(Client& client, Bytes user, Bytes password, Access& access) {
   Login& login = client.login();
   if (!login.log_in(user, password, access)) return false;
   if (access.pin == login.access().pin) return true;
-  access.stop_tracking();  // the client sees other keys from now on
+  // The client sees other keys and channels from now on.
+  if (access.is_tracking() || client.is_subscriber()) client.dismiss();
+  access.stop_tracking();
   if (login.is_checked_by_servers()) return true;
   Access pinned = login.access();
   pinned.pin = access.pin;
@@ -112,16 +119,16 @@ std::string hello_text(int protocol, std::uint64_t id) {
 
 }  // namespace
 
-void change_access(Client& client, const Access& access, Bytes encoded, bool is_login) {
+void change_access(Client& client, const Access& access, Bytes encoded, Change change) {
   ReplyQueue& replies = client.replies();
   CHECK(replies.is_empty());
   Backend& backend = client.login().pool().begin(access);
-  if (!is_login && (backend.is_accepted || access == client.login().access())) {
-    client.enter(access);
+  if (change != Change::login && (backend.is_accepted || access == client.login().access())) {
+    adopt(client, access, change);
     return replies.add(encoded);
   }
   auto login_request =
-      std::make_unique<LoginRequest>(client, replies.begin(), backend, access, encoded, is_login);
+      std::make_unique<LoginRequest>(client, replies.begin(), backend, access, encoded, change);
   replies.hold_up_later_requests();
   login_request.release()->start();
 }
@@ -136,10 +143,7 @@ void run_select(const Call& call) {
     return call.reply_error("ERR DB index is out of range");
   Access access = call.client.login().access();
   access.database = *database;
-  if (std::exchange(call.client.notice.is_in_handshake, false) &&
-      call.client.replies().write_began() == Instant())
-    call.client.notice.database = *database;
-  change_access(call.client, access, kOkReply, false);
+  change_access(call.client, access, kOkReply, Change::database);
 }
 
 void run_auth(const Call& call) {
@@ -148,7 +152,8 @@ void run_auth(const Call& call) {
   Access access = call.client.login().access();
   if (!log_in(call.client, words.size() == 3 ? words[1] : Bytes(), words.back(), access))
     return call.reply_error(kWrongPassword);
-  change_access(call.client, access, kOkReply, access.has_own_login());
+  change_access(call.client, access, kOkReply,
+                access.has_own_login() ? Change::login : Change::other);
 }
 
 // HELLO [protocol [AUTH user password] [SETNAME name]]
@@ -165,12 +170,12 @@ void run_hello(const Call& call) {
     if (access.protocol == 2) access.stop_tracking();  // RESP2 cannot carry invalidations
   }
   std::optional<std::string> name;
-  bool is_login = false;
+  Change change = Change::other;
   for (std::size_t i = 2; i < words.size(); ++i) {
     if (equals_ignoring_case(words[i], "auth") && i + 2 < words.size()) {
       if (!log_in(call.client, words[i + 1], words[i + 2], access))
         return call.reply_error(kWrongPassword);
-      is_login = access.has_own_login();
+      if (access.has_own_login()) change = Change::login;
       i += 2;
     } else if (equals_ignoring_case(words[i], "setname") && i + 1 < words.size()) {
       name = words[++i];
@@ -185,7 +190,7 @@ void run_hello(const Call& call) {
         "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
         "RESP protocol version at the same time");
   if (name) call.client.connection().facts().name = *name;
-  change_access(call.client, access, hello_text(access.protocol, call.client.id()), is_login);
+  change_access(call.client, access, hello_text(access.protocol, call.client.id()), change);
 }
 
 void run_reset(const Call& call) {
@@ -198,6 +203,7 @@ void run_reset(const Call& call) {
   client.connection().facts().name.clear();
   client.replies().set_mode(ReplyMode::on);
   client.login().log_out();
+  client.login().set_selected(false);
   client.enter(client.login().pool().first_access());
   call.reply("+RESET\r\n");
 }

@@ -18,8 +18,11 @@ void run_hello(const Call& call);
 void run_reset(const Call& call);
 void run_select(const Call& call);
 
-// Moves the client to `access` and replies with `encoded`. A server is asked first if the access
-// has not been used before, or if `is_login` says that a password has to be checked.
-void change_access(Client& client, const Access& access, Bytes encoded, bool is_login);
+// What a client asks to change. A `login` has a password that a server must check.
+enum class Change : std::uint8_t { login, database, other };
+
+// Moves the client to `access` and replies with `encoded`. A server is asked first for a login, and
+// if the access has not been used before.
+void change_access(Client& client, const Access& access, Bytes encoded, Change change);
 
 }  // namespace banyan::proxy

@@ -5,6 +5,7 @@
 #include "programs/proxy/commands/access_commands.h"
 #include "programs/proxy/commands/client_list_commands.h"
 #include "programs/proxy/commands/tracking_commands.h"
+#include "programs/proxy/core/client_state.h"
 #include "programs/proxy/core/forwarding.h"
 #include "resp/request_writer.h"
 
@@ -38,7 +39,6 @@ void set_client_fact(const Call& call) {
       return call.reply_error(fmt::format("ERR Unrecognized option '{}'", words[2]));
     if (!is_client_name(value)) return call.reply_bad_name(lower(words[2]));
     (is_library ? facts.library : facts.library_version) = value;
-    call.client.notice.is_in_handshake = true;
   }
   call.reply_ok();
 }
@@ -50,7 +50,7 @@ void set_durability(const Call& call) {
   Access access = call.client.login().access();
   access.writer = is_async ? 0 : call.client.id();
   access.durability = is_async ? client::Words() : client::Words(words.begin(), words.end());
-  change_access(call.client, access, kOkReply, false);
+  change_access(call.client, access, kOkReply, Change::other);
 }
 
 // CLIENT READ-AFTER counts as a write of the client (see client/position.h).
@@ -92,8 +92,7 @@ void ask_for_notices(const Call& call) {
         "or none");
   if (mode == "on" && call.protocol() != 3)
     return call.reply_error("ERR CLIENT MAINT_NOTIFICATIONS needs RESP3 (HELLO 3)");
-  call.client.notice.is_in_handshake = false;
-  call.client.notice.database = call.client.login().access().database;
+  call.client.notice.handshake = describe_handshake(call.client);
   call.client.notice.wish = mode == "off"    ? NoticeWish::no_notice
                             : !has_type      ? NoticeWish::either
                             : type == "none" ? NoticeWish::without_address

@@ -57,11 +57,12 @@ void run_info(const Call& call) {
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
       "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
-      "proxy_draining:{:d}\r\nproxy_options_digest:{}\r\n",
+      "proxy_draining:{:d}\r\nproxy_options_digest:{}\r\nproxy_knows_all_servers:{:d}\r\n",
       kRedisVersion, kBanyanVersion, common.env.process_id(), common.run_id,
       (call.client.worker().loop().now() - common.started) / 1s,
       call.client.login().pool().pool().name, common.workers.size(),
-      call.client.worker().is_draining(), common.operation.options_digest);
+      call.client.worker().is_draining(), common.operation.options_digest,
+      call.client.login().pool().knows_all_servers());
   const std::string links =
       wanted.contains("links") ? call.client.login().pool().link_errors() : "";
   PendingReply& pending = call.client.replies().begin();

@@ -28,7 +28,7 @@ void run_client_tracking(const Call& call) {
   Access access = call.client.login().access();
   if (equals_ignoring_case(words[2], "off")) {
     access.stop_tracking();
-    return change_access(call.client, access, kOkReply, false);
+    return change_access(call.client, access, kOkReply, Change::other);
   }
   if (!equals_ignoring_case(words[2], "on")) return call.reply_error("ERR syntax error");
   if (access.protocol == 2 || has_option(words, "redirect"))
@@ -45,7 +45,7 @@ void run_client_tracking(const Call& call) {
   }
   tracking.push_back(command);
   access.tracker = call.client.id();
-  change_access(call.client, access, kOkReply, false);
+  change_access(call.client, access, kOkReply, Change::other);
 }
 
 void run_client_caching(const Call& call) {

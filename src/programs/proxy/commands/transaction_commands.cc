@@ -62,9 +62,9 @@ class ExecCall final : public client::Answer {
 // clients expect and retry.
 class WatchCall final : public client::Answer {
  public:
-  WatchCall(TransactionState& state, PendingReply& pending, Backend& backend,
-            client::Command command, bool is_first)
-      : state_(state),
+  WatchCall(Client& client, PendingReply& pending, Backend& backend, client::Command command,
+            bool is_first)
+      : client_(client),
         pending_(pending),
         backend_(backend),
         command_(std::move(command)),
@@ -83,6 +83,8 @@ class WatchCall final : public client::Answer {
     if (is_broken && !is_first_) return end({});
     const std::unique_ptr<WatchCall> self(this);
     finish();
+    // The transaction that follows in a pipeline must not run without its watch.
+    if (failure.error.code() != Errc::custom && pending_.is_awaited()) client_.dismiss();
     pending_.on_failure(failure);
   }
 
@@ -91,7 +93,7 @@ class WatchCall final : public client::Answer {
   bool try_again() {
     constexpr unsigned kAttemptsMax = 16;
     if (!pending_.is_awaited() || !is_first_ || ++attempts_ == kAttemptsMax) return false;
-    command_.session = state_.reopen_watch(backend_.router);
+    command_.session = client_.transaction().reopen_watch(backend_.router);
     start();
     return true;
   }
@@ -99,17 +101,17 @@ class WatchCall final : public client::Answer {
   void end(Bytes reply) {
     const std::unique_ptr<WatchCall> self(this);
     finish();
-    if (reply.empty() && pending_.is_awaited()) state_.lose_watch(backend_.router);
+    if (reply.empty() && pending_.is_awaited()) client_.transaction().lose_watch(backend_.router);
     pending_.on_reply(reply.empty() ? kOkReply : reply);
   }
   void finish() {
     if (pending_.is_awaited())
-      state_.confirm_watch();
+      client_.transaction().confirm_watch();
     else
       backend_.router.close_session(command_.session, false);
   }
 
-  TransactionState& state_;  // valid only while pending_ is awaited
+  Client& client_;  // valid only while pending_ is awaited
   PendingReply& pending_;
   Backend& backend_;
   client::Command command_;
@@ -212,7 +214,7 @@ void run_watch(const Call& call) {
   resp::append_command(command.bytes, call.words());
   PendingReply& pending = client.replies().begin(command.bytes.size());
   client.replies().hold_up_later_requests();
-  auto watch = std::make_unique<WatchCall>(state, pending, backend, std::move(command), is_first);
+  auto watch = std::make_unique<WatchCall>(client, pending, backend, std::move(command), is_first);
   watch.release()->start();
 }
 

@@ -5,7 +5,7 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr Duration kKept = 60s;
+constexpr Duration kKept = 60s, kUsualSearch = 3s;
 constexpr const char* kPing = "*1\r\n$4\r\nPING\r\n";
 // The replies to the Router's own requests must fit, however low the limit for clients is.
 constexpr std::size_t kLargeReply = 4UL * 1024 * 1024;
@@ -20,7 +20,12 @@ bool has_unnamed_servers(const client::Deployment& servers) {
 
 Backends::Backends(Loop& loop, std::shared_ptr<const Pool> pool, std::uint64_t seed,
                    const Operation& operation, ServerLog& log, Topologies& topologies)
-    : loop_(loop), log_(log), topologies_(topologies), pool_(std::move(pool)), rng_(seed) {
+    : loop_(loop),
+      log_(log),
+      topologies_(topologies),
+      pool_(std::move(pool)),
+      searching_since_(loop.now()),
+      rng_(seed) {
   if (operation.reply_max != 0)
     reply_bound_ = {std::max(operation.reply_max, kLargeReply), operation.too_large()};
   else
@@ -92,8 +97,18 @@ void Backends::share_topology() {
     const topology::KnownTopology known = backend->router.discovery().known();
     if (known.empty()) continue;
     topologies_.update(servers, known);
-    heard.insert(backend->first_origin);
+    const auto has_primary = [](const auto& group) { return group.primary != Address(); };
+    if (std::ranges::all_of(known.watched, has_primary)) heard.insert(backend->first_origin);
   }
+}
+
+bool Backends::knows_all_servers() {
+  share_topology();
+  const client::Deployment& servers = pool_->servers;
+  const topology::KnownTopology known = topologies_.find(servers);
+  const auto is_watched = [](const auto& origin) { return !origin.sentinel_group.empty(); };
+  return (!servers.has_slots() || !known.members.empty()) &&
+         std::ssize(known.watched) >= std::ranges::count_if(servers.origins, is_watched);
 }
 
 void Backends::on_event(const client::Router& from, const client::ServerEvent& event,
@@ -167,6 +182,7 @@ void Backends::change(std::shared_ptr<const Pool> pool, bool keeps_servers) {
   share_topology();
   pool_ = std::move(pool);
   if (keeps_servers) return;
+  searching_since_ = loop_.now();
   for (auto& [access, backend] : backends_) {
     backend->is_replaced = true;
     replaced_.push_back(std::move(backend));
@@ -178,7 +194,8 @@ void Backends::change(std::shared_ptr<const Pool> pool, bool keeps_servers) {
 
 void Backends::forget_unused() {
   const Instant now = loop_.now();
-  share_topology();
+  if (const bool knows = knows_all_servers(); knows || now >= searching_since_ + kUsualSearch)
+    log_.note_knowledge(pool_->name, knows);
   for (const auto& [access, backend] : backends_) {
     backend->channels.tidy_up();
     test_servers_of_channels(*backend);

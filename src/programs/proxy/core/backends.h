@@ -91,6 +91,9 @@ class Backends {
   bool has_replaced() const { return !replaced_.empty(); }
   bool is_idle() const;
   void add_counters(PoolCounters& sum) const;
+  // Whether the proxy has learned of the Sentinels and nodes that the URLs do not name. Until then,
+  // it depends on those that they name.
+  bool knows_all_servers();
   std::string link_errors();  // the lines of INFO
   Access first_access() const;
   // Returns the backend for `access`. It is kept until it has had no sessions for a while.
@@ -139,6 +142,7 @@ class Backends {
   std::vector<Address> ejected_;
   IgnoredAnswer ignored_answer_;
   std::shared_ptr<const Pool> pool_;
+  Instant searching_since_;  // for the servers of `pool_`
   Rng rng_;
   client::ReplyBound reply_bound_;
   std::map<Access, std::unique_ptr<Backend>> backends_;

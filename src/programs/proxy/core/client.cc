@@ -38,10 +38,12 @@ void Client::enter(const Access& access) {
     if (access == current) return;
     transaction_.lose_watch(login_.router());
   }
-  if (access.user != current.user || access.password != current.password ||
-      access.pin != current.pin)
-    unsubscribe_all();
+  const bool keeps_channels = access.user == current.user && access.password == current.password &&
+                              access.pin == current.pin;
+  const std::set<Channels::Channel> left =
+      keeps_channels ? std::set<Channels::Channel>() : leave_servers();
   login_.switch_to(access, tracking_);
+  for (const Channels::Channel& channel : left) subscriptions().add(channel);
 }
 
 std::set<Channels::Channel> Client::leave_servers() {
@@ -50,11 +52,10 @@ std::set<Channels::Channel> Client::leave_servers() {
   return left;
 }
 
-void Client::join_servers(std::int64_t database_before,
-                          const std::set<Channels::Channel>& channels) {
+void Client::join_servers(const std::set<Channels::Channel>& channels) {
   CHECK(!is_subscriber());
   if (!connection_.is_open()) return;
-  login_.follow_default_database(database_before);
+  login_.follow_default_database();
   for (const Channels::Channel& channel : channels) subscriptions().add(channel);
   follow_pool();
 }
@@ -63,6 +64,12 @@ void Client::follow_pool() {
   if (connection_.is_open() && login_.backend().is_replaced && replies_.is_empty() &&
       !transaction_.is_in_multi() && !transaction_.is_watching())
     enter(login_.access());
+}
+
+void Client::dismiss() {
+  if (!connection_.is_open()) return;
+  if (login_.access().is_tracking()) tracking_.on_forgotten();
+  connection_.end_later();
 }
 
 void Client::close() {

@@ -62,19 +62,21 @@ class Client {
   bool is_in_subscriber_mode() const { return is_subscriber() && login_.protocol() == 2; }
   void unsubscribe_all();
 
-  // Moves the client to the backend for `access`. The client loses its watch if the access differs,
-  // and its subscriptions if the user differs.
+  // Moves the client to the backend for `access`. The client loses its watch if the access differs.
+  // If the user differs, its channels are subscribed to again.
   void enter(const Access& access);
 
   // ---- When the pool gets other servers (Backends::change).
   // This is called before the change. It unsubscribes, and returns the channels.
   std::set<Channels::Channel> leave_servers();
-  // This is called after the change, with the pool's former default database.
-  void join_servers(std::int64_t database_before, const std::set<Channels::Channel>& channels);
+  // This is called after the change.
+  void join_servers(const std::set<Channels::Channel>& channels);
   // Leaves a replaced backend, unless requests, a transaction or a watch still need it.
   void follow_pool();
 
   // ---- Ending.
+  // Closes the connection after the replies that are owed, and tells a cache that it is void.
+  void dismiss();
   // Closes the connection, unless it has already ended. The worker destroys the client at the end
   // of the turn.
   void close();
@@ -99,15 +101,8 @@ class Client {
   struct Notice {
     NoticeWish wish = NoticeWish::no_notice;
     bool is_sent = false;
-    // Some libraries send CLIENT SETINFO and then SELECT after the wish, for each new connection.
-    bool is_in_handshake = false;
-    std::int64_t database = 0;  // that the library would select on a new connection
+    std::string handshake = {};  // the client's state when it asked (client_state.h)
   } notice;
-  // A library that moves does not repeat a SELECT of the application, which would then go on in the
-  // wrong database.
-  bool is_willing_to_move() const {
-    return notice.wish != NoticeWish::no_notice && notice.database == login_.access().database;
-  }
   commands::Fieldsets fieldsets;  // import_commands.h
 
  private:

@@ -19,6 +19,7 @@ Connection::Connection(WorkerContext& worker, Session& session, std::unique_ptr<
 
 void Connection::close() {
   CHECK(is_open());
+  worker_.loop().cancel(delivery_check_);
   stream_.reset();
   worker_.agenda().retire(entry_);
 }
@@ -73,6 +74,16 @@ void Connection::clear_output() {
 void Connection::end_later() {
   is_ending_ = true;
   expect_to_send();
+}
+
+// The kernel has no event for this.
+bool Connection::finish_sending() {
+  constexpr Duration kDeliveryCheck = 20ms;
+  CHECK(is_ending_ && unsent() == 0);
+  if (worker_.common().finish_sending(*stream_)) return true;
+  worker_.loop().cancel(delivery_check_);
+  delivery_check_ = worker_.loop().call_after(kDeliveryCheck, [this] { expect_to_send(); });
+  return false;
 }
 
 void Connection::evict(Bytes reason) {

@@ -1,9 +1,10 @@
 // Connection: the byte stream to one client, the output that has not been written yet, and the
 // session's entry in the worker's agenda.
 //
-// Vocabulary   A connection is *ending* when it accepts no more requests and is to be closed after
-//              its last reply. It is *evicted* when the proxy holds too much memory for its client;
-//              it is then closed at the end of the turn, without its remaining output.
+// Vocabulary   A connection is *ending* when it accepts no more requests and is to be closed once
+//              its last reply has reached the client. It is *evicted* when the proxy holds too much
+//              memory for its client; it is then closed at the end of the turn, without its
+//              remaining output.
 // Invariants   A connection without output holds no buffer. It is closed or detached at most once,
 //              and either of the two retires its session.
 // Threads      Only the worker's thread uses it.
@@ -79,9 +80,12 @@ class Connection {
   bool is_output_full() const { return is_output_full_; }
 
   // ---- Ending.
-  // The connection is closed at the end of the first turn that leaves no reply outstanding.
+  // The connection is closed when no reply is outstanding.
   void end_later();
   bool is_ending() const { return is_ending_; }
+  // Returns whether all output has reached the client. If it has not, the session is soon made to
+  // send again, so that it asks again. Requires that the last reply has been written.
+  bool finish_sending();
   // Drops the output, and logs `reason` unless the connection is already evicted.
   void evict(Bytes reason);
   bool is_evicted() const { return is_evicted_; }
@@ -95,6 +99,7 @@ class Connection {
   Agenda::Entry entry_;
   std::string output_;
   std::size_t sent_ = 0;  // how much of output_ has been written
+  TimerId delivery_check_ = TimerId::none;
   bool is_listening_ = true;
   bool is_output_full_ = false;
   bool is_ending_ = false;

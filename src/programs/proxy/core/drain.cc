@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "programs/proxy/core/ask_workers.h"
-#include "programs/proxy/core/client.h"
+#include "programs/proxy/core/client_state.h"
 #include "programs/proxy/core/reply_text.h"
 
 namespace banyan::proxy {
@@ -14,6 +15,8 @@ namespace {
 constexpr Duration kNoticeCheck = 50ms, kFirstRound = 2s, kLongestRound = 32s;
 // The time that a notice announces. A client that is given no address waits for half of it.
 constexpr Duration kAnnouncedTime = 10s;
+// The clients that cannot move are closed this long after the others have been told.
+constexpr Duration kClosingDelay = 2s;
 
 // Returns how long after the drain's beginning the latest round began, or 0 before the first one.
 Duration latest_round(const Drain& drain, Instant now) {
@@ -24,9 +27,16 @@ Duration latest_round(const Drain& drain, Instant now) {
   return round;
 }
 
-bool wants_notice(Client& client) {
-  return client.is_willing_to_move() && client.connection().is_open() &&
-         client.login().protocol() == 3 && !client.is_subscriber();
+bool has_asked(Client& client) {
+  return client.notice.wish != NoticeWish::no_notice && client.login().protocol() == 3 &&
+         client.replies().accepts_pushes();
+}
+
+// A client in a transaction may become one that moves.
+bool may_move_by_notice(Client& client) {
+  if (!has_asked(client)) return false;
+  const Departure departure = departure_of(client);
+  return departure == Departure::moving || departure == Departure::later;
 }
 
 // Returns the last element of the client's notice, or nothing if it needs an address that the proxy
@@ -44,32 +54,53 @@ std::optional<std::string> encode_destination(Client& client) {
   return encoded;
 }
 
-void send_notices(WorkerContext& worker) {
-  Drain& drain = *worker.drain;
-  drain.timer = worker.loop().call_after(kNoticeCheck, [&worker] { send_notices(worker); });
-  const Instant now = worker.loop().now();
-  const Duration round = latest_round(drain, now);
-  if (round == 0us) return;
+void tell_to_move(Client& client, const Drain& drain, Duration round) {
+  const std::optional<std::string> destination = encode_destination(client);
+  if (!destination) return;
   // A pool ignores a number that it has seen, so it acts once on each round of each proxy.
   const UnixMs number = drain.began_ms + round / 1ms;
-  const std::int64_t seconds = std::clamp<Duration>(drain.end - now, 1s, kAnnouncedTime) / 1s;
+  const Duration left = drain.end - client.worker().loop().now();
+  client.notice.is_sent = true;
+  client.replies().push(fmt::format(">4\r\n$6\r\nMOVING\r\n:{}\r\n:{}\r\n{}", number,
+                                    std::clamp<Duration>(left, 1s, kAnnouncedTime) / 1s,
+                                    *destination));
+}
+
+// A blocking command is taken back from its server, so that no element is lost.
+void close_when_possible(Client& client) {
+  if (!client.connection().is_open() || departure_of(client) == Departure::later) return;
+  if (!client.connection().is_ending()) client.dismiss();
+  if (client.replies().is_blocked() && client.wait != nullptr) client.wait->recall();
+}
+
+void urge_clients(WorkerContext& worker) {
+  Drain& drain = *worker.drain;
+  worker.loop().cancel(drain.timer);
+  drain.timer = worker.loop().call_after(kNoticeCheck, [&worker] { urge_clients(worker); });
+  if (drain.closes_all) return worker.contents().for_each_client(close_when_possible);
+  const Instant now = worker.loop().now();
+  const Duration round = latest_round(drain, now);
+  const Duration closing_round = latest_round(drain, now - kClosingDelay);
   worker.contents().for_each_client([&](Client& client) {
-    if (client.notice.is_sent || !wants_notice(client) ||
-        client.connection().facts().since > drain.began + round || client.replies().is_blocked() ||
-        !client.transaction().is_idle() || !client.replies().accepts_pushes())
+    const auto is_in = [&](Duration a_round) {
+      return a_round != 0us && client.connection().facts().since <= drain.began + a_round;
+    };
+    if (client.notice.is_sent || !has_asked(client) || !is_in(round) ||
+        client.replies().is_blocked())
       return;
-    const std::optional<std::string> destination = encode_destination(client);
-    if (!destination) return;
-    client.notice.is_sent = true;
-    client.replies().push(
-        fmt::format(">4\r\n$6\r\nMOVING\r\n:{}\r\n:{}\r\n{}", number, seconds, *destination));
+    const Departure departure = departure_of(client);
+    if (departure == Departure::moving) tell_to_move(client, drain, round);
+    if (departure == Departure::reconnecting && is_in(closing_round) &&
+        client.input().held().empty())
+      client.dismiss();
   });
 }
 
 std::size_t count_clients(WorkerContext& worker, bool have_destination) {
   std::size_t count = 0;
   worker.contents().for_each_client([&](Client& client) {
-    if (wants_notice(client) && encode_destination(client).has_value() == have_destination) ++count;
+    if (may_move_by_notice(client) && encode_destination(client).has_value() == have_destination)
+      ++count;
   });
   return count;
 }
@@ -89,7 +120,7 @@ void begin_drain(WorkerContext& worker, Instant end, std::function<void()> on_do
       [drain](WorkerContext& each) {
         if (!each.drain) {
           each.drain = drain;
-          send_notices(each);
+          urge_clients(each);
         }
         each.drain->end = std::min(each.drain->end, drain.end);
         return count_clients(each, false);
@@ -118,9 +149,23 @@ void end_drain(WorkerContext& worker, std::function<void()> on_done) {
       [on_done = std::move(on_done)](std::span<const std::string>) { on_done(); });
 }
 
+void close_all_clients(WorkerContext& worker, std::function<void()> on_begun) {
+  worker.ask_all(
+      [](WorkerContext& each) {
+        CHECK(each.drain && each.drain->end != Instant::max());
+        each.drain->closes_all = true;
+        urge_clients(each);
+        return std::string();
+      },
+      [on_begun = std::move(on_begun)](std::span<const std::string>) { on_begun(); });
+}
+
 void count_leaving_clients(WorkerContext& worker, std::function<void(std::size_t)> on_count) {
   ask_workers<std::size_t>(
-      worker, [](WorkerContext& each) { return count_clients(each, true); },
+      worker,
+      [](WorkerContext& each) {
+        return each.drain->closes_all ? each.contents().count_clients() : count_clients(each, true);
+      },
       [on_count = std::move(on_count)](const std::vector<std::size_t>& counts) {
         on_count(total_of(counts));
       });

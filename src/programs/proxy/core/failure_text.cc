@@ -4,7 +4,16 @@
 
 namespace banyan::proxy {
 
+std::string demand_for_login(const Error& error) {
+  const std::string text = error.describe();
+  const std::size_t at = text.find(": NOAUTH ");
+  return error.code() != Errc::custom || at == std::string::npos ? "" : text.substr(at + 2);
+}
+
 std::string encode_failure(const Pool& pool, const client::Failure& failure) {
+  if (const std::string demand = demand_for_login(failure.error);
+      !demand.empty() && !failure.may_have_run)
+    return encode_error(demand);
   const bool is_plain = !pool.has_outcome_codes || failure.error.code() == Errc::err;
   const char* const code = is_plain ? "ERR " : failure.may_have_run ? "UNCERTAIN " : "TRYAGAIN ";
   return encode_error(code + failure.error.describe());

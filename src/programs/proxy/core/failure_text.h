@@ -17,6 +17,10 @@
 
 namespace banyan::proxy {
 
+// Returns the server's NOAUTH if that is the cause of the error, and otherwise an empty text.
+std::string demand_for_login(const Error& error);
+
+// A missing login keeps the code NOAUTH, because trying again cannot help.
 std::string encode_failure(const Pool& pool, const client::Failure& failure);
 
 // Two failures arrive in the form of an error reply: a server has refused the proxy's connection,

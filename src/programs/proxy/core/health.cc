@@ -4,6 +4,8 @@
 
 #include <list>
 
+#include "programs/proxy/core/failure_text.h"
+
 namespace banyan::proxy {
 namespace {
 
@@ -29,6 +31,7 @@ class HealthCheck {
  private:
   struct Pool {
     std::string name;
+    bool knows_all_servers;
     std::size_t asked = 0, answered = 0;
     std::string error = {};
   };
@@ -40,6 +43,8 @@ class HealthCheck {
       whole.conclude();
     }
     void on_failure(const client::Failure& failure) override {
+      // The clients may log in themselves.
+      if (!demand_for_login(failure.error).empty()) return on_reply({});
       pool.error = failure.error.describe();
       whole.conclude();
     }
@@ -49,7 +54,8 @@ class HealthCheck {
   };
 
   void ask(Backends& backends) {
-    Pool& pool = pools_.emplace_back(Pool{.name = backends.pool().name});
+    Pool& pool = pools_.emplace_back(
+        Pool{.name = backends.pool().name, .knows_all_servers = backends.knows_all_servers()});
     client::Router& router = backends.find(backends.first_access()).router;
     std::vector<client::Place> places = router.all_places();
     if (places.empty()) places = {client::kAnywhere};
@@ -76,6 +82,8 @@ class HealthCheck {
       health.is_healthy = health.is_healthy && pool.answered > 0;
       health.report += fmt::format("{}: {} of {} servers answer{}{}\n", pool.name, pool.answered,
                                    pool.asked, pool.error.empty() ? "" : "; ", pool.error);
+      if (!pool.knows_all_servers)
+        health.report += fmt::format("{}: {}\n", pool.name, kKnowsOnlyUrl);
     }
     on_known_(health);
   }

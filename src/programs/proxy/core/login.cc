@@ -54,8 +54,8 @@ void Login::switch_to(const Access& access, client::Tracker& tracker) {
   update_user_limits();
 }
 
-void Login::follow_default_database(std::int64_t database_before) {
-  if (access_.database == database_before) access_.database = pool_.first_access().database;
+void Login::follow_default_database() {
+  if (!has_selected_) access_.database = pool_.first_access().database;
 }
 
 Bytes Login::user() const {

@@ -34,9 +34,11 @@ class Login {
   // Moves the client to the backend for `access`. If that access tracks keys, `tracker` receives
   // the invalidations. Commands call Client::enter(), which also updates the rest of the client.
   void switch_to(const Access& access, client::Tracker& tracker);
-  // If the client uses `database_before`, the pool's former default, it gets the current default.
-  // That takes effect with the next switch_to().
-  void follow_default_database(std::int64_t database_before);
+  // Whether the client has chosen its database with SELECT.
+  bool has_selected() const { return has_selected_; }
+  void set_selected(bool on) { has_selected_ = on; }
+  // Unless it has, it gets the pool's current default. That takes effect with the next switch_to().
+  void follow_default_database();
 
   // ---- The user.
   bool is_logged_in() const { return is_logged_in_; }
@@ -65,6 +67,7 @@ class Login {
   Backend* backend_ = nullptr;
   std::unique_ptr<Guard> guard_;
   bool is_logged_in_;
+  bool has_selected_ = false;
   Access access_;
 };
 

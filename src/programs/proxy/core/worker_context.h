@@ -34,9 +34,13 @@ namespace banyan::proxy {
 class Client;
 class WorkerContext;
 
+// See net::finish_sending(), which cannot be called from here because it asks the kernel.
+using FinishSending = bool (*)(Stream&);
+
 // What all workers share, unchanged while they run.
 struct Common {
   Env& env;
+  FinishSending finish_sending;
   std::vector<WorkerContext*> workers;
   std::string run_id;
   Instant started{};
@@ -53,7 +57,8 @@ struct Common {
 struct Drain {
   Instant began{};
   UnixMs began_ms = 0;
-  Instant end = Instant::max();  // when the proxy begins to close connections
+  Instant end = Instant::max();  // when the proxy begins to close all connections, at the latest
+  bool closes_all = false;       // it has begun
   TimerId timer = TimerId::none;
 };
 

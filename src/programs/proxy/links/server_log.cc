@@ -2,8 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <set>
-
 namespace banyan::proxy {
 
 bool ServerLog::note(const std::string& pool, const client::ServerEvent& event, bool is_of_pool,
@@ -15,6 +13,14 @@ bool ServerLog::note(const std::string& pool, const client::ServerEvent& event, 
   env_.write_log_line(
       fmt::format("banyan-proxy: pool {}: server {} {}\n", pool, event.server.to_string(), news));
   return event.kind != client::ServerEvent::Kind::lost || !was_lost;
+}
+
+void ServerLog::note_knowledge(const std::string& pool, bool knows_all) {
+  const std::scoped_lock lock(mutex_);
+  if (knows_all ? ignorant_.erase(pool) == 0 : !ignorant_.insert(pool).second) return;
+  env_.write_log_line(
+      fmt::format("banyan-proxy: pool {}: {}\n", pool,
+                  knows_all ? "the proxy now knows all its servers" : kKnowsOnlyUrl));
 }
 
 std::string ServerLog::apply(const std::string& pool, const client::ServerEvent& event,

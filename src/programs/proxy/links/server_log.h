@@ -10,6 +10,7 @@
 
 #include <map>
 #include <mutex>
+#include <set>
 #include <span>
 #include <string>
 
@@ -19,6 +20,10 @@
 
 namespace banyan::proxy {
 
+inline constexpr Bytes kKnowsOnlyUrl =
+    "the proxy knows only the Sentinels or nodes in its URL, and cannot serve if they fail; it "
+    "learns the others when one of them answers it, for which the URL may need a login";
+
 class ServerLog {
  public:
   explicit ServerLog(Env& env) : env_(env) {}
@@ -27,6 +32,8 @@ class ServerLog {
   // client has asked. Returns true if the server has just been lost, ejected or replaced.
   bool note(const std::string& pool, const client::ServerEvent& event, bool is_of_pool,
             Instant now);
+  // Logs when the pool begins or ceases to depend on the servers that its URLs name.
+  void note_knowledge(const std::string& pool, bool knows_all);
   // Returns the lines of INFO for the failing links to the servers that these Routers still use.
   // Each such server gets a PING, because an idle proxy would not notice that it is back.
   std::string review(const std::string& pool, std::span<client::Router* const> routers,
@@ -45,6 +52,7 @@ class ServerLog {
   Env& env_;
   std::mutex mutex_;
   std::map<std::pair<std::string, std::string>, State> states_;  // by pool and address
+  std::set<std::string> ignorant_;  // the pools of which the log has said kKnowsOnlyUrl
 };
 
 }  // namespace banyan::proxy

@@ -17,9 +17,10 @@ Result<> check_drain_address(const Operation& operation, const std::vector<Pool>
 
 }  // namespace
 
-Proxy::Proxy(Env& env, Settings settings)
+Proxy::Proxy(Env& env, Settings settings, FinishSending finish_sending)
     : settings_(std::make_shared<const Settings>(std::move(settings))),
       common_{.env = env,
+              .finish_sending = finish_sending,
               .workers = {},
               .run_id = random_hex(env, 40),
               .started = env.main_loop().now(),

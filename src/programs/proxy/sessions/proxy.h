@@ -21,7 +21,9 @@ namespace banyan::proxy {
 
 class Proxy {
  public:
-  Proxy(Env& env, Settings settings);
+  // The default suits simulated streams, which deliver what was written before they were closed.
+  Proxy(
+      Env& env, Settings settings, FinishSending finish_sending = [](Stream&) { return true; });
   ~Proxy();
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;

@@ -26,10 +26,12 @@ Session::Session(WorkerContext& worker, Backends& pool, std::unique_ptr<Stream> 
 
 // A client may write a whole pipeline before it reads any reply. If the proxy stopped reading then,
 // each side would wait for the other. A blocked client is read so that a disconnection is noticed.
+// The input of an ending connection is dropped.
 bool Session::may_read() {
   const RequestInput& input = client_.input();
   return !input.has_ended() &&
-         (!input.is_paused() || input.held().size() < kHeldMax || client_.replies().is_blocked() ||
+         (!input.is_paused() || client_.connection().is_ending() ||
+          input.held().size() < kHeldMax || client_.replies().is_blocked() ||
           (client_.connection().is_output_full() && client_.login().is_logged_in()));
 }
 
@@ -168,8 +170,10 @@ void Session::send() {
     if (!connection.is_open()) return;
   }
   connection.clear_output();
-  if (connection.is_ending() && client_.replies().is_empty()) return client_.close();
-  client_.replies().wake_input();
+  if (!connection.is_ending() || !client_.replies().is_empty())
+    return client_.replies().wake_input();
+  if (client_.input().has_ended() || connection.finish_sending()) return client_.close();
+  resume_reading();
 }
 
 }  // namespace banyan::proxy

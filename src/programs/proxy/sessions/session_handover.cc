@@ -1,6 +1,7 @@
 #include "programs/proxy/sessions/session_handover.h"
 
 #include "base/number.h"
+#include "programs/proxy/core/client_state.h"
 #include "programs/proxy/core/request.h"
 #include "resp/request_writer.h"
 
@@ -36,12 +37,25 @@ client::Words read_marked(Bytes word) {
   return {command.begin(), command.end()};
 }
 
+// An earlier version does not describe these.
+struct Additions {
+  std::optional<ClientState> state = {};
+  std::optional<std::string> handshake = {};
+};
+
 // A successor may be an earlier version, which would take an unknown word for a channel. It reads
 // only the first command of the state, so each newer part of the state is a further command.
-void resume_addition(Client& client, const std::vector<Bytes>& words) {
-  if (words.size() == 2 && words[0] == "notice" &&
-      parse_unsigned(words[1]).value_or(0) <= static_cast<unsigned>(NoticeWish::either))
+void resume_addition(Client& client, const std::vector<Bytes>& words, Additions& additions) {
+  if (words.size() >= 2 && words[0] == "notice" &&
+      parse_unsigned(words[1]).value_or(0) <= static_cast<unsigned>(NoticeWish::either)) {
     client.notice.wish = static_cast<NoticeWish>(parse_unsigned(words[1]).value_or(0));
+    if (words.size() == 3) additions.handshake = words[2];
+  }
+  if (!words.empty() && words[0] == "state") {
+    additions.state.emplace();
+    for (std::size_t i = 1; i + 1 < words.size(); i += 2)
+      additions.state->emplace(words[i], words[i + 1]);
+  }
   if (words.size() == 4 && words[0] == "receipt")
     client.open_receipts.open({.fingerprint = parse_unsigned(words[1]).value_or(0),
                                .caller = std::string(words[2]),
@@ -123,8 +137,15 @@ std::string describe_for_successor(Client& client) {
   }
   std::string out;
   resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
-  if (client.is_willing_to_move())
-    resp::append_command(out, {"notice", std::to_string(static_cast<int>(client.notice.wish))});
+  const ClientState state = state_of(client);
+  std::vector<Bytes> parts = {"state"};
+  for (const auto& [name, value] : state) parts.insert(parts.end(), {name, value});
+  resp::append_command(out, parts);
+  // An earlier version reads only the short form, and takes the client for one that can move.
+  const std::string wish = std::to_string(static_cast<int>(client.notice.wish));
+  if (departure_of(client) == Departure::moving) resp::append_command(out, {"notice", wish});
+  if (client.notice.wish != NoticeWish::no_notice)
+    resp::append_command(out, {"notice", wish, client.notice.handshake});
   for (const OpenReceipts::Receipt& each : client.open_receipts.all())
     resp::append_command(out, {"receipt", std::to_string(each.fingerprint), each.caller,
                                std::to_string(each.number)});
@@ -135,7 +156,8 @@ void resume_from_predecessor(Client& client, Bytes state) {
   const std::vector<Bytes> first = take_command(state);
   const Words words = first;
   if (words.size() < kFactWords) return client.close();
-  while (!state.empty()) resume_addition(client, take_command(state));
+  Additions additions;
+  while (!state.empty()) resume_addition(client, take_command(state), additions);
   ClientFacts& facts = client.connection().facts();
   facts.since -= read_number(words[2]) * 1ms;
   facts.name = words[3];
@@ -147,7 +169,9 @@ void resume_from_predecessor(Client& client, Bytes state) {
   Access access = read_access(words, facts.id);
   access.pin = client.login().pool().pool().pin_of(words[11]);
   client.enter(access);
-  client.notice.database = access.database;
+  client.login().set_selected(additions.state ? additions.state->contains("database")
+                                              : access.database !=
+                                                    client.login().pool().first_access().database);
   if (client.login().access().is_tracking()) client.tracking().on_forgotten();
   if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
   for (const Bytes word : words.subspan(kFactWords)) {
@@ -157,6 +181,11 @@ void resume_from_predecessor(Client& client, Bytes state) {
     if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
     client.subscriptions().add({way, std::string(word.substr(1))}, true);
   }
+  if (additions.state && *additions.state != state_of(client)) return client.dismiss();
+  // An earlier version has only guessed whether a SELECT belonged to the handshake.
+  if (client.notice.wish != NoticeWish::no_notice)
+    client.notice.handshake = additions.handshake.value_or(
+        client.login().has_selected() ? "" : describe_handshake(client));
   if (!client.input().held().empty()) client.connection().schedule();
 }
 

@@ -4,8 +4,8 @@
 // Invariants   Proxies of different versions exchange these words, so their order and meaning must
 //              not change. The first two are the name of the pool and the id of the client.
 // Threads      Only the worker's thread calls these functions.
-// Failure      A client is closed if its description is too short, or if its user is unknown or
-//              disabled in the new process.
+// Failure      A client is closed if its description is too short, if its user is unknown or
+//              disabled in the new process, or if that cannot restore all of client_state.h.
 #pragma once
 
 #include <string>

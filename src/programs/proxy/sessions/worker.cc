@@ -73,7 +73,7 @@ void Worker::change(const SharedSettings& settings, const Reload& plan) {
   for (const std::size_t ended : plan.ended) {
     for (const auto& session : sessions_)
       if (Client& client = session->client(); &client.login().pool() == before[ended].get())
-        client.connection().end_later();
+        client.dismiss();
     ended_pools_.push_back(std::move(before[ended]));
   }
   for (std::size_t i = 0; i < plan.steps.size(); ++i) {
@@ -94,13 +94,12 @@ void Worker::change(const SharedSettings& settings, const Reload& plan) {
 
 void Worker::change(Backends& backends, std::shared_ptr<const Pool> pool, bool keeps_servers) {
   if (keeps_servers) return backends.change(std::move(pool), true);
-  const std::int64_t database = backends.first_access().database;
   std::vector<std::pair<Client*, std::set<Channels::Channel>>> subscribers;
   for (const auto& session : sessions_)
     if (Client& client = session->client(); &client.login().pool() == &backends)
       subscribers.emplace_back(&client, client.leave_servers());
   backends.change(std::move(pool), false);
-  for (const auto& [client, channels] : subscribers) client->join_servers(database, channels);
+  for (const auto& [client, channels] : subscribers) client->join_servers(channels);
 }
 
 void Worker::add_counters(Counters& sum) const {
