@@ -19,6 +19,21 @@ groups:
           summary: >-
             No scrape job has a name that begins with "banyan", so a program that dies raises no
             alert. Add or rename the jobs in the configuration of Prometheus.
+      - alert: BanyanCertificateExpiring
+        expr: 0 < banyan_certificate_expires_in_seconds < 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in
+            {{ $value | humanizeDuration }}. Renew it as operation/tls.md describes.
+      - alert: BanyanCertificateExpired
+        expr: banyan_certificate_expires_in_seconds == 0
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The {{ $labels.certificate }} certificate of {{ $labels.instance }} has expired, so no
+            new connection can use it. Renew it as operation/tls.md describes.
 
   - name: banyan-servers
     rules:

@@ -13,6 +13,7 @@ from lib.proxy import start_proxy, url_of
 from lib.relay import Relay
 from lib.sites import Sites
 from lib.switches import start_sentinel
+from lib.tls import Certificates
 from lib.wait import wait_until
 from quorum.quorum_test import Group
 
@@ -23,6 +24,7 @@ REFUSAL = {'banyan_refusal_info{requests="writes",err="OOM"}': 1}
 LINK = 'redis_master_link_up{master_host="db1",master_port="6379"}'
 LAG = 'banyan_replica_lag_milliseconds{slave_ip="db2",slave_port="6379",slave_state="online"}'
 REQUESTS = {'banyan_proxy_server_requests_total{server="s"}': "0+1000x180"}
+CERTIFICATE = 'banyan_certificate_expires_in_seconds{certificate="server"}'
 GROWING = "0+1x180"
 
 # The values of series in each minute of three hours: a constant, or promtool's notation.
@@ -42,6 +44,8 @@ def pair(series: str, bad: float | str, good: float | str, **others: float | str
 # For each alert, series that make it fire and no other, and then series that raise no alert.
 CASES: dict[str, list[Series]] = {
     "TargetDown": [{"up": 0}, {"up": "1x179 0"}, {"up": 1, 'up{job="other"}': 0}],
+    "CertificateExpiring": pair(CERTIFICATE, 29 * 86400, 31 * 86400),
+    "CertificateExpired": pair(CERTIFICATE, 0, 31 * 86400),
     "PrimaryRefusesWrites": [REFUSAL | PRIMARY, REFUSAL | {'redis_instance_info{role="slave"}': 1}],
     "ServerRefusesReads": pair('banyan_refusal_info{requests="reads",err="LOADING"}', 1,
                                "_x175 1x5"),
@@ -189,7 +193,8 @@ def test_the_rules_fit_the_metrics_of_real_programs(nodes: Nodes):
     sentinel.call("SENTINEL", "SET", "g", "quorum", 1)
     shards, _ = make_cluster(nodes, 1, 0)
     group, sites = Group(nodes), Sites(nodes)
-    start_proxy(nodes, url_of(primary), "--metrics", str(of_proxy))
+    authority = Certificates(nodes.folder / "tls").path("authority.crt")
+    start_proxy(nodes, url_of(primary), "--metrics", str(of_proxy), "--tls-ca-cert-file", authority)
     recorder = Recorder(Destination(nodes), url_of(primary))
     of_primary, *ports = serve_metrics(primary, replica, *shards, *group.nodes, *sites.nodes)
     ports += [of_primary, of_sentinel, of_proxy, of_relay, recorder.port]

@@ -82,7 +82,7 @@ def test_libraries_keep_their_database_and_read_nothing_stale(nodes: Nodes):
                      for page in pages)
     start_haproxy(nodes, BALANCER + f"  bind 127.0.0.1:{front}\n" + "".join(
         f"  server p{page} {proxy.address} port {page}\n"
-        for proxy, page in zip((first, second), pages)) + f"  server last {second.address} backup\n")
+        for proxy, page in zip((first, second), pages)) + f"  server b {second.address} backup\n")
 
     def in_database(*words):
         with server.client() as client:

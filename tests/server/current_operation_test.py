@@ -2,7 +2,7 @@
 from lib.cluster import make_cluster
 from lib.nodes import Nodes
 from lib.resp import info
-from lib.tls import Certificates
+from lib.tls import DAYS, Certificates
 from lib.wait import wait_until
 
 
@@ -117,6 +117,7 @@ def test_a_client_that_takes_redirections_waits_for_the_end_of_a_failover(nodes:
 def test_certificates_are_read_again_when_their_files_change(nodes: Nodes):
     nodes.tls = Certificates(nodes.folder / "tls")
     node = nodes.banyan(tls_auto_reload_interval=1)
-    assert 86_400 < int(node.info("tls")["tls_server_cert_expires_in_seconds"]) <= 2 * 86_400
+    left_s = int(node.info("tls")["tls_server_cert_expires_in_seconds"])
+    assert (DAYS - 1) * 86_400 < left_s <= DAYS * 86_400
     nodes.tls.make("server", "renewed")
     wait_until(lambda: "renewed" in str(node.client().socket.getpeercert()), "the new certificate")

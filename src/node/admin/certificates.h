@@ -5,11 +5,9 @@
 // Failure   A file that cannot be read counts as empty; loading it reports the error.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <optional>
-#include <string>
 
+#include "base/certificate_times.h"
 #include "base/env.h"
 #include "config/settings.h"
 
@@ -21,18 +19,21 @@ class Certificates {
   void note_files(Files& files, const config::Tls& settings) {
     digest_ = digest_of(files, settings);
   }
-  void note_loaded(Files& files, const config::Tls& settings);
+  void note_loaded(Files& files, const config::Tls& settings, CertificateTimes ends) {
+    note_files(files, settings);
+    ends_ = std::move(ends);
+  }
   bool have_changed(Files& files, const config::Tls& settings) const {
     return digest_of(files, settings) != digest_;
   }
-  // The section TLS of INFO; empty without TLS.
-  std::string info(UnixMs now) const;
+  // Empty without TLS.
+  CertificateTimes left_at(UnixMs now) const { return seconds_left(ends_, now / 1000); }
 
  private:
   static std::uint64_t digest_of(Files& files, const config::Tls& settings);
 
   std::uint64_t digest_ = 0;
-  std::array<std::optional<std::int64_t>, 3> expiries_;  // server, client, CA; in Unix seconds
+  CertificateTimes ends_;
 };
 
 }  // namespace banyan::node

@@ -21,7 +21,9 @@ struct Section {
 
 std::string modules_info(Node&) { return resp::describe_modules(); }
 std::string active_info(Node& node) { return node.active_site().info(); }
-std::string tls_info(Node& node) { return node.certificates().info(node.env().unix_ms()); }
+std::string tls_info(Node& node) {
+  return certificate_lines(node.certificates().left_at(node.env().unix_ms()));
+}
 
 using enum Section::Shown;
 constexpr Section kSections[] = {
@@ -47,6 +49,7 @@ constexpr Section kSections[] = {
 };
 constexpr Section kSentinelSections[] = {
     {"server", "Server", by_default, server_info},
+    {"tls", "TLS", if_any, tls_info},
     {"clients", "Clients", by_default, clients_info},
     {"stats", "Stats", by_default, stats_info},
     {"cpu", "CPU", by_default, cpu_info},

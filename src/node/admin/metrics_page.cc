@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/version.h"
+#include "node/admin/certificates.h"
 #include "node/admin/info_sections.h"
 #include "node/admin/metrics_fields.h"
 #include "node/admin/slowlog.h"
@@ -87,6 +88,12 @@ void add_identity(Exposition& page, Node& node, const InfoLines& info) {
            1);
   page.begin("banyan_info", Type::gauge, "The version of Banyan.");
   page.add({{"version", kBanyanVersion}}, 1);
+}
+
+void add_certificates(Exposition& page, const CertificateTimes& left) {
+  if (!left.empty()) page.begin(kCertificateMetric, Type::gauge, kCertificateMetricHelp);
+  for (const auto& [role, seconds] : left)
+    page.add({{"certificate", role}}, static_cast<double>(seconds));
 }
 
 void add_readiness(Exposition& page, const InfoLines& info) {
@@ -404,6 +411,7 @@ std::string metrics_page(Node& node) {
   add_identity(page, node, info);
   add_fields(page, info);
   add_readiness(page, info);
+  add_certificates(page, node.certificates().left_at(node.env().unix_ms()));
   add_quorum(page, info);
   add_upstream(page, info);
   add_config(page, node.settings());

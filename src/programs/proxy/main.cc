@@ -72,7 +72,7 @@ int main(int argc, char** argv) {
   succession.inherit();
   for (const Signal signal : {Signal::terminate, Signal::interrupt})
     env.on_signal(signal, [&] { succession.end(operation->drain); });
-  proxy::watch_certificates(env, parsed->settings);
+  proxy::watch_certificates(env, parsed->settings, proxy);
   Result<> started = proxy::configure_tls(env, parsed->settings);
   if (started) started = proxy.start();
   if (started && operation->metrics) started = pages.start(*operation->metrics);
@@ -82,6 +82,7 @@ int main(int argc, char** argv) {
     env.stop(1);
     return env.run();  // ends the workers' threads before the proxy is destroyed
   }
+  proxy::note_certificate_ends(env, operation->tls, proxy);
   succession.begin();
   return env.run();
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/crc.h"
+#include "net/certificate_ends.h"
 
 namespace banyan::proxy {
 namespace {
@@ -16,27 +17,36 @@ std::uint64_t digest_of_certificates(Files& files, const TlsOptions& tls) {
   return digest;
 }
 
-void reload_certificates(net::KernelEnv& env, const Settings& settings) {
+void reload_certificates(net::KernelEnv& env, const Settings& settings, Proxy& proxy) {
   if (const Result<> read = configure_tls(env, settings); !read)
-    fmt::print(stderr, "banyan-proxy: cannot reload the certificates; keeping the old ones: {}\n",
-               read.error().describe());
+    return fmt::print(stderr,
+                      "banyan-proxy: cannot reload the certificates; keeping the old ones: {}\n",
+                      read.error().describe());
+  note_certificate_ends(env, settings.operation.tls, proxy);
 }
 
-void reload_after_change(net::KernelEnv& env, const Settings& settings, std::uint64_t loaded) {
+void reload_after_change(net::KernelEnv& env, const Settings& settings, Proxy& proxy,
+                         std::uint64_t loaded) {
   constexpr Duration kInterval = 5s;
-  env.main_loop().call_after(kInterval, [&env, &settings, loaded] {
+  env.main_loop().call_after(kInterval, [&env, &settings, &proxy, loaded] {
     const std::uint64_t present = digest_of_certificates(env.files(), settings.operation.tls);
-    if (present != loaded) reload_certificates(env, settings);
-    reload_after_change(env, settings, present);
+    if (present != loaded) reload_certificates(env, settings, proxy);
+    reload_after_change(env, settings, proxy, present);
   });
 }
 
 }  // namespace
 
-void watch_certificates(net::KernelEnv& env, const Settings& settings) {
-  env.on_signal(Signal::hang_up, [&env, &settings] { reload_certificates(env, settings); });
+void note_certificate_ends(net::KernelEnv& env, const TlsOptions& tls, Proxy& proxy) {
+  proxy.main_worker().certificate_ends =
+      net::read_certificate_ends(env.files(), tls.certificate_file, "", tls.ca_certificate_file);
+}
+
+void watch_certificates(net::KernelEnv& env, const Settings& settings, Proxy& proxy) {
+  env.on_signal(Signal::hang_up,
+                [&env, &settings, &proxy] { reload_certificates(env, settings, proxy); });
   if (const std::uint64_t digest = digest_of_certificates(env.files(), settings.operation.tls))
-    reload_after_change(env, settings, digest);
+    reload_after_change(env, settings, proxy, digest);
 }
 
 Result<> configure_tls(net::KernelEnv& env, const Settings& settings) {

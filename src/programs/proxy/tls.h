@@ -6,7 +6,7 @@
 #pragma once
 
 #include "net/kernel_env.h"
-#include "proxy_settings/settings.h"
+#include "programs/proxy/sessions/proxy.h"
 
 namespace banyan::proxy {
 
@@ -14,6 +14,8 @@ namespace banyan::proxy {
 Result<> configure_tls(net::KernelEnv& env, const Settings& settings);
 // From now on, reloads them on SIGHUP and when their files change. `settings` must outlive the
 // main loop's run. A failure is printed once for each change.
-void watch_certificates(net::KernelEnv& env, const Settings& settings);
+void watch_certificates(net::KernelEnv& env, const Settings& settings, Proxy& proxy);
+// Tells a proxy that has started when the certificates expire.
+void note_certificate_ends(net::KernelEnv& env, const TlsOptions& tls, Proxy& proxy);
 
 }  // namespace banyan::proxy

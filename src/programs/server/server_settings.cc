@@ -2,6 +2,7 @@
 // node, on the main loop's thread (config_commands.cc sees to it).
 #include "base/amounts.h"
 #include "config/password_files.h"
+#include "net/certificate_ends.h"
 #include "node/admin/user_changes.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/replication/quorum_group.h"
@@ -70,7 +71,11 @@ void Server::add_tls_hooks() {
 
 Result<> Server::load_certificates(const Settings& settings) {
   TRY_DO(configure_tls(env_, settings));
-  certificates_.note_loaded(env_.files(), uses_tls(settings) ? settings.tls : config::Tls{});
+  const config::Tls tls = uses_tls(settings) ? settings.tls : config::Tls{};
+  certificates_.note_loaded(
+      env_.files(), tls,
+      net::read_certificate_ends(env_.files(), tls.certificate_file, tls.client_certificate_file,
+                                 tls.ca_certificate_file));
   return {};
 }
 

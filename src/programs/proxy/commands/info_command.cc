@@ -53,7 +53,7 @@ void run_info(const Call& call) {
   if (wanted.empty() || wanted.contains("all") || wanted.contains("default") ||
       wanted.contains("everything"))
     wanted = {"server",  "clients", "persistence", "stats", "replication", "modules",
-              "cluster", "servers", "latency",     "links", "origins"};
+              "cluster", "servers", "latency",     "links", "origins",     "tls"};
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
       "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
@@ -69,12 +69,14 @@ void run_info(const Call& call) {
   struct Part {
     std::size_t clients = 0;
     PoolCounters traffic = {};
+    CertificateTimes certificates = {};
   };
   const auto pool = std::make_shared<const Pool>(call.client.login().pool().pool());
   ask_workers<Part>(
       call.client.worker(),
       [pool](WorkerContext& worker) {
-        return Part{worker.contents().count_clients(), traffic_of(worker, *pool)};
+        return Part{worker.contents().count_clients(), traffic_of(worker, *pool),
+                    worker.certificates_left()};
       },
       [&pending, pool, server, links, wanted,
        protocol = call.protocol()](const std::vector<Part>& parts) {
@@ -94,6 +96,8 @@ void run_info(const Call& call) {
         for (InfoSection& section : info_sections(*pool, traffic))
           sections.push_back(std::move(section));
         sections.push_back({"Origins", origin_lines(pool->servers)});
+        if (!parts[0].certificates.empty())
+          sections.push_back({"TLS", certificate_lines(parts[0].certificates)});
         if (!links.empty()) sections.push_back({"Links", links});
         std::string text;
         for (const auto& [name, content] : sections)

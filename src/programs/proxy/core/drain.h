@@ -7,8 +7,8 @@
 //               Each round is for the clients that were connected when it began, so a client that
 //               is sent back here is told again later. A client that has asked for the notice, but
 //               would lose a part of its state by moving (client_state.h), is closed instead.
-// Invariants    A connection gets one notice in each drain. No connection is closed in the middle of
-//               a transaction, or before the replies to all requests that have run are delivered.
+// Invariants    A connection gets one notice in each drain. No connection is closed in the middle
+//               of a transaction, or before the replies to the requests that ran are delivered.
 // Threads       Any worker's thread may call these with its own context, and gets the callback.
 #pragma once
 

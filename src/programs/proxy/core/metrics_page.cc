@@ -107,9 +107,12 @@ std::string describe(Bytes name, const Histogram& times) {
 }  // namespace
 
 std::string metrics_page(const Settings& settings, const Counters& sum, const ProcessStats& process,
-                         std::chrono::seconds uptime) {
+                         std::chrono::seconds uptime, const CertificateTimes& certificates) {
   Exposition page;
   add_process(page, process, uptime);
+  if (!certificates.empty()) page.begin(kCertificateMetric, Type::gauge, kCertificateMetricHelp);
+  for (const auto& [role, seconds] : certificates)
+    page.add({{"certificate", role}}, static_cast<double>(seconds));
   for (const auto& figure : kPoolMetrics) {
     page.begin(fmt::format("banyan_proxy_{}", figure.metric), figure.type, figure.help);
     for (std::size_t i = 0; i < settings.pools.size(); ++i)

@@ -6,12 +6,13 @@
 
 #include <string>
 
+#include "base/certificate_times.h"
 #include "programs/proxy/core/statistics.h"
 
 namespace banyan::proxy {
 
 std::string metrics_page(const Settings& settings, const Counters& sum, const ProcessStats& process,
-                         std::chrono::seconds uptime);
+                         std::chrono::seconds uptime, const CertificateTimes& certificates);
 
 // Returns the sections "Stats", "Servers" and "Latency" for one pool.
 struct InfoSection {

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "base/certificate_times.h"
 #include "base/env.h"
 #include "programs/proxy/core/backends.h"
 #include "programs/proxy/core/memory_account.h"
@@ -129,6 +130,12 @@ class WorkerContext final : public ScriptStore {
   // Set on all workers alike, by the functions of drain.h.
   std::optional<Drain> drain;
   bool is_draining() const { return drain.has_value(); }
+
+  // Only the main worker has them.
+  CertificateTimes certificate_ends;
+  CertificateTimes certificates_left() {
+    return seconds_left(certificate_ends, loop().unix_ms() / 1000);
+  }
 
  private:
   const Common& common_;

@@ -25,7 +25,8 @@ void StatusPages::answer(const http::Request& request, http::Server::Answer answ
   if (request.path == "/metrics")
     return proxy_.count(
         [this, answer = std::move(answer)](const Settings& settings, const Counters& sum) {
-          answer({.body = metrics_page(settings, sum, env_.process_stats(), proxy_.uptime()),
+          answer({.body = metrics_page(settings, sum, env_.process_stats(), proxy_.uptime(),
+                                       proxy_.main_worker().certificates_left()),
                   .type = "text/plain; version=0.0.4; charset=utf-8"});
         });
   if (request.path == "/health")
