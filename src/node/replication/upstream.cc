@@ -75,6 +75,10 @@ void Upstream::tick() {
   // While we do not read, the primary is not at fault.
   if (is_paused_) on(link::SnapshotProgress{0});
   if (is_throttled_) on(link::StreamBytes{});
+  if (!is_connected())
+    relocation_.forget();
+  else if (relocation_.has_moved(*socket_, primary_))
+    on(link::Closed{"the name of the primary leads to another address now"});
   link_.tick(worker_.loop().now(), actions_);
   carry_out();
 }
@@ -98,37 +102,37 @@ void Upstream::carry_out() {
   carrying_out_ = true;
   for (std::size_t i = 0; i < actions_.size(); ++i) {
     const link::Action action = actions_[i];
-    std::visit(
-        overloaded{
-            [&](const LogLine& a) { write_to_log(a); },
-            [&](const link::Connect& a) {
-              disconnect();
-              link_history_.on_attempt();
-              const Address primary{a.primary.host, static_cast<std::uint16_t>(a.primary.port), {}};
-              socket_ = worker_.loop().connect(primary, *this, connect_options_);
-              session_.id = owner_.next_client_id();
-              session_.peer = primary.to_string();
-              session_.created = session_.last_used = worker_.loop().now();
-            },
-            [&](const link::Disconnect&) { disconnect(); },
-            [&](const link::SendCommand& a) {
-              std::string encoded;
-              resp::append_command(encoded, std::vector<Bytes>(a.words.begin(), a.words.end()));
-              send(encoded);
-            },
-            [&](const link::SendNewline&) { send("\n"); },
-            [&](const link::SendAck& a) { send(encode_ack(a, never_leads(node_))); },
-            [&](const link::BeginSnapshot& a) { handle(a); },
-            [&](const link::LoadSnapshot& a) { handle(a); },
-            [&](const link::AbortSnapshot&) { drop_snapshot(); },
-            [&](const link::AdoptSnapshot& a) { handle(a); },
-            [&](const link::AdoptId& a) { owner_.adopt_id(a.replid); },
-            [&](const link::ResumeStream& a) { handle(a); },
-            [&](const link::BecomePrimary& a) { owner_.become_primary(a.position); },
-            [&](const link::HandOverMoved& a) { owner_.on_hand_over(a.to); },
-            [&](const link::HistoryRefused& a) { dropped_.on_offer(a.theirs); },
-        },
-        action);
+    std::visit(overloaded{
+                   [&](const LogLine& a) { write_to_log(a); },
+                   [&](const link::Connect& a) {
+                     disconnect();
+                     link_history_.on_attempt();
+                     primary_ = {a.primary.host, static_cast<std::uint16_t>(a.primary.port), {}};
+                     socket_ = worker_.loop().connect(primary_, *this, connect_options_);
+                     session_.id = owner_.next_client_id();
+                     session_.peer = primary_.to_string();
+                     session_.created = session_.last_used = worker_.loop().now();
+                   },
+                   [&](const link::Disconnect&) { disconnect(); },
+                   [&](const link::SendCommand& a) {
+                     std::string encoded;
+                     resp::append_command(encoded,
+                                          std::vector<Bytes>(a.words.begin(), a.words.end()));
+                     send(encoded);
+                   },
+                   [&](const link::SendNewline&) { send("\n"); },
+                   [&](const link::SendAck& a) { send(encode_ack(a, never_leads(node_))); },
+                   [&](const link::BeginSnapshot& a) { handle(a); },
+                   [&](const link::LoadSnapshot& a) { handle(a); },
+                   [&](const link::AbortSnapshot&) { drop_snapshot(); },
+                   [&](const link::AdoptSnapshot& a) { handle(a); },
+                   [&](const link::AdoptId& a) { owner_.adopt_id(a.replid); },
+                   [&](const link::ResumeStream& a) { handle(a); },
+                   [&](const link::BecomePrimary& a) { owner_.become_primary(a.position); },
+                   [&](const link::HandOverMoved& a) { owner_.on_hand_over(a.to); },
+                   [&](const link::HistoryRefused& a) { dropped_.on_offer(a.theirs); },
+               },
+               action);
   }
   actions_.clear();
   carrying_out_ = false;

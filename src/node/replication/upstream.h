@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "client/transport/relocation.h"
 #include "data/log/history.h"
 #include "node/clients/worker.h"
 #include "node/replication/dropped_writes.h"
@@ -158,6 +159,8 @@ class Upstream final : private StreamHandler {
   ConnectOptions connect_options_;
 
   std::unique_ptr<Stream> socket_;
+  Address primary_;  // for which it was opened
+  client::Relocation relocation_{worker_.loop()};
   bool is_compressed_ = false;
   bool is_throttled_ = false;  // the stream is not read while Transit holds the writers
   std::string unsent_;
