@@ -90,4 +90,15 @@ Result<Point> make_point(const Round& round, const Round& later) {
   return point;
 }
 
+void count_moved_keys_once(Point& point, const Point& previous) {
+  std::uint64_t before = 0, held = 0;
+  for (const Point::Shard& shard : previous.shards) before += shard.keys.value_or(0);
+  for (const Point::Shard& shard : point.shards)
+    if (!shard.slots.empty()) held += shard.keys.value_or(0);
+  for (std::size_t i = 0; i < point.shards.size(); ++i)
+    if (Point::Shard& shard = point.shards[i]; shard.slots.empty() && shard.keys)
+      shard.keys = std::min(
+          {*shard.keys, previous.shards.at(i).keys.value_or(0), before - std::min(before, held)});
+}
+
 }  // namespace banyan::backup

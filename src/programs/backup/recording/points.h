@@ -52,5 +52,9 @@ bool has_moving_slots(const Round& round);
 bool follows(const Round& later, const Round& round);
 // `later` must follow `round` if that has moving slots. The error says why there is no point.
 Result<Point> make_point(const Round& round, const Round& later);
+// A shard may be seen for the last time before its last slots move, and its keys then count in two
+// shards. This leaves it only those that the others have not gained since `previous`, which is a
+// point of the same shards.
+void count_moved_keys_once(Point& point, const Point& previous);
 
 }  // namespace banyan::backup

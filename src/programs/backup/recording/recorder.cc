@@ -238,11 +238,12 @@ void Recorder::take_round(Round round) {
   }
 }
 
-void Recorder::add_point(const Round& round, const Result<Point>& point) {
+void Recorder::add_point(const Round& round, Result<Point> point) {
   point_trouble_ = point ? "" : point.error().describe();
   if (!point || (settings_.ends_with_first_backup && (backup_ != 0 || !point->is_exact()))) return;
   std::vector<std::shared_ptr<const Base>> bases;
   for (const PlacedSighting& each : round) bases.push_back(each.base);
+  if (bases == backup_bases_ && layout_->slots != 0) count_moved_keys_once(*point, last_->point);
   std::vector<Point>& points = open_.segment.points;
   if (bases == backup_bases_ && !points.empty() && *point == points.back()) return;
   const TimeRange served = open_.segment.serves();

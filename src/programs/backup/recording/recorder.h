@@ -91,7 +91,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
   void end_round();
   void place_rounds();
   void take_round(Round round);
-  void add_point(const Round& round, const Result<Point>& point);
+  void add_point(const Round& round, Result<Point> point);
   void begin_backup(const Round& round, const Point& point);
   void close_segment();
   bool lacks_points() const;

@@ -67,6 +67,16 @@ TEST(Points, only_a_shard_with_slots_makes_a_point_inexact_by_its_silence) {
   EXPECT_FALSE(make_point(given_up, given_up)->is_exact());
 }
 
+TEST(Points, keys_that_have_moved_count_once_and_lost_ones_stay_with_their_shard) {
+  const Point previous{
+      .shards = {{.slots = {{0, 1}}, .keys = 50}, {.slots = {{2, 3}}, .keys = 100}}};
+  for (const auto& [heir, left] : {std::pair(150U, 0U), {100U, 50U}, {130U, 20U}, {10U, 50U}}) {
+    Point point{.shards = {{.keys = 50}, {.slots = {{0, 3}}, .keys = heir}}};
+    count_moved_keys_once(point, previous);
+    EXPECT_EQ(point.shards[0].keys, left) << heir;
+  }
+}
+
 TEST(Points, a_moving_slot_needs_later_offsets_of_all_primaries) {
   const Round round{seen(101, {{0, 0}}, {{1, 1}}), seen(100, {{2, 3}})};
   EXPECT_FALSE(follows({seen(350, {{0, 0}}, {{1, 1}}), round[1]}, round));
