@@ -14,6 +14,7 @@ inline constexpr Bytes kRoleLabel = "banyan.example.org/role";
 // These annotations of a set hold the number of its members, which `kubectl scale` does not change,
 // and the uid of the claim of a member that the operator has just removed.
 inline constexpr Bytes kMembersAnnotation = "banyan.example.org/members";
+inline constexpr Bytes kAcceptedAnnotation = "banyan.example.org/accepted";
 inline constexpr Bytes kReleasedAnnotation = "banyan.example.org/released-claim";
 
 // The size and the class that the claims of a set ask for when they are created.

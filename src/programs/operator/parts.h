@@ -44,6 +44,11 @@ Result<NextStep> keep_volumes(Scene& scene);
 // Stops Kubernetes from deleting the claims. A pass calls this even while the resource is paused,
 // because that is when people scale its sets by hand.
 Result<> retain_claims(Scene& scene);
+// The claims outlive the resource and its record, so they carry the costly keys (held_changes.h)
+// with which their servers have last run. The first function writes those of the scene. The second
+// returns the scene's spec with those that it finds, and fails if there are none.
+Result<> note_costly_keys(Scene& scene);
+Result<Object> spec_of_claims(const Scene& scene);
 // Writes the StatefulSet, or deletes it without its pods if its claim template is outdated.
 Result<> keep_set(Scene& scene, const Set& set);
 

@@ -110,7 +110,8 @@ class Pass {
   // Puts the accepted values in the place of those that would cost keys. If that does not avoid the
   // cost, as when any restart has one, keep_workloads() refuses it.
   Result<> hold_back_costs(Scene& scene, Resource& resource, Goal goal, int servers) {
-    const Result<Object> spec = json::read_foreign(secrets_.record().accepted);
+    Result<Object> spec = json::read_foreign(secrets_.record().accepted);
+    if (!spec) spec = spec_of_claims(scene);
     if (!spec) return {};
     const Result<Resource> accepted = read_resource(owner_, *spec, tools_.defaults);
     NextStep refusal = accepted ? refuse_costs(scene.view, accepted->description) : NextStep();
@@ -128,7 +129,10 @@ class Pass {
 
   Result<NextStep> keep_pods(Scene& scene, const Goal& goal) {
     TRY(NextStep step, keep_workloads(scene));
-    if (scene.are_servers_settled) TRY_DO(secrets_.accept(scene.resource.spec));
+    if (scene.are_servers_settled) {
+      TRY_DO(secrets_.accept(scene.resource.spec));
+      TRY_DO(note_costly_keys(scene));
+    }
     if (step) return step;
     TRY(const bool has_advanced, secrets_.advance(goal));
     if (!has_advanced) return NextStep();

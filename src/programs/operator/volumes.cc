@@ -1,5 +1,6 @@
 // The claims of the members. Kubernetes never deletes one; the operator does so only for a member
 // that it has removed.
+#include "programs/operator/held_changes.h"
 #include "programs/operator/parts.h"
 
 namespace banyan::kubernetes {
@@ -98,6 +99,24 @@ Result<> retain_claims(Scene& scene) {
                                    R"({"spec":{"persistentVolumeClaimRetentionPolicy":)"
                                    R"({"whenScaled":"Retain","whenDeleted":"Retain"}}})"));
   return {};
+}
+
+Result<> note_costly_keys(Scene& scene) {
+  const std::string keys(
+      fragment_of(with_costly_keys_of(scene.resource.spec, object_of("{}"))).text());
+  for (const Object* const claim : scene.inventory.all(kClaim, "server"))
+    if (!is_deleted(*claim))
+      TRY_DO(scene.inventory.mark(kClaim, *claim, "annotations", kAcceptedAnnotation, keys));
+  return {};
+}
+
+Result<Object> spec_of_claims(const Scene& scene) {
+  for (const Object* const claim : scene.inventory.all(kClaim, "server"))
+    if (const Result<Object> keys =
+            json::read_foreign(at(*claim, "metadata.annotations", kAcceptedAnnotation).text);
+        keys && !is_deleted(*claim))
+      return with_costly_keys_of(*keys, scene.resource.spec);
+  return fail("no claim has the annotation");
 }
 
 // Kubernetes does not let a claim template change. The set is not deleted while only it shows that
