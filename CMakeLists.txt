@@ -160,6 +160,7 @@ banyan_program(banyan front ${programs}/banyan/main.cc)
 # For ./dev docs, the packages and the tests.
 file(GLOB renderer CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tools/render_docs/*.cc)
 banyan_program(banyan-render-docs node ${renderer})
+target_link_libraries(banyan-render-docs banyan_operations)
 banyan_program(banyan-places topology ${CMAKE_SOURCE_DIR}/tools/places/main.cc)
 add_executable(banyan-client-driver tests/client/driver.cc)
 target_link_libraries(banyan-client-driver banyan_library)

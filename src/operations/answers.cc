@@ -62,6 +62,10 @@ class RefusalSigns {
 void take_failure_field(Facts& facts, Bytes name, Bytes value) {
   if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
   if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
+  facts.refuses_copy |= name == "master_copy_refused";
+  if (name.starts_with("tls_"))
+    for (const char* const role : {"server", "client", "ca"})
+      if (name == certificate_field(role)) facts.certificates[role] = number_of(value);
   if (name == "master_sync_error")
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
   if (name == "memory_full_limit") facts.full_limit = value;

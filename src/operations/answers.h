@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/backup_ages.h"
+#include "base/certificate_times.h"
 #include "base/env.h"
 #include "base/take_until.h"
 #include "resp/value.h"
@@ -48,11 +49,13 @@ struct Facts {
   std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
   bool is_replica = false, is_linked = false, is_loading = false;
   std::string copy_error{};          // why a replica cannot stay in sync, as in "cannot apply ..."
+  bool refuses_copy = false;         // that is because it keeps writes that its primary lacks
   std::string dropped_file = {};     // the file that holds writes that a new primary lacked
   std::string primary = {};          // the address of a replica's primary
   std::string disk_error = {};       // as in "cannot write its append-only file"
   std::string refused_replica = {};  // the address of a replica that cannot hold its data
   std::vector<LinkError> link_errors = {};
+  CertificateTimes certificates = {};     // the time that they have left
   std::optional<BackupAges> backup = {};  // if a backup program has reported to it
   std::vector<Replica> replicas = {};
   std::vector<Replica> relays = {};  // programs that replicate from it but keep no copy

@@ -87,6 +87,11 @@ void Caller::close_when_idle(Line& line) {
   line.idle_timer = loop_.call_after(options_.idle_time, [this, &line] { close(line); });
 }
 
+void Caller::close_idle() {
+  std::erase_if(lines_,
+                [](const auto& each) { return !each->server.is_busy() && each->to.session == 0; });
+}
+
 void Caller::close(const Line& line) {
   std::erase_if(lines_, [&](const auto& each) { return each.get() == &line; });
 }

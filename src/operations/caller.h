@@ -57,6 +57,8 @@ class Caller {
   // after `idle_time` without a call. It is never reopened, so a WATCH cannot be lost unnoticed.
   Destination open_session(Destination to,
                            std::size_t reply_bytes_max = CallerOptions().reply_bytes_max);
+  // Closes the connections that are not in use, so that the next call to each node opens a new one.
+  void close_idle();
   // Returns the database that the deployment's URL names, which call() uses.
   std::int64_t database() const { return login_.database; }
   // Like call(), but logs in as to a Sentinel, even if the node is not yet known to be one.

@@ -23,17 +23,17 @@ void judge_quorum(const Scene& scene, const std::string& address, const Group& g
                   name, primary.host, primary.port, quorum)};
   const std::string known = fmt::format("{} knows {}, including itself.", address, all);
   if (quorum > all)
-    to.push_back({Level::warn, "quorum_too_high", name,
+    to.push_back({Level::warn, Code::quorum_too_high, name,
                   fmt::format("{} Sentinels must agree before {} is replaced, but there are fewer.",
                               quorum, name),
                   known, all < 3 ? one_more : lower_quorum(scene, group), sentinels});
   else if (all < 3)
-    to.push_back({Level::warn, "few_sentinels", name,
+    to.push_back({Level::warn, Code::few_sentinels, name,
                   fmt::format("There are fewer than three Sentinels for {}.", name), known,
                   one_more, sentinels});
   else if (!watch.quorum_error.empty() || usable < quorum || usable * 2 <= all)
     to.push_back(
-        {Level::warn, "no_quorum", name,
+        {Level::warn, Code::no_quorum, name,
          fmt::format("Too few Sentinels reach each other to replace {}.", name),
          sentence(watch.quorum_error.empty() ? known : address + " reports: " + watch.quorum_error),
          lower_quorum(scene, group), sentinels});
@@ -57,22 +57,31 @@ Remedy grant_rights(const Scene& scene, const Watched& server) {
 void judge_sentinel(const Scene& scene, const std::string& address, const Node& node,
                     const Group& group, const Watch& watch, Findings& to) {
   if (node.facts.is_tilted)
-    to.push_back({Level::warn, "sentinel_tilted", address,
+    to.push_back({Level::warn, Code::sentinel_tilted, address,
                   fmt::format("Sentinel {} does not act, because it distrusts its clock.", address),
-                  "It resumes 30 seconds after its last stall.", read_log(scene, address)});
+                  "It resumes 30 seconds after its last stall.",
+                  advise(scene, address,
+                         "Wait. If it recurs, give its machine more processor time, or keep its "
+                         "clock from jumping.")});
   if (!group.primary.empty() && watch.primary.address != group.primary)
-    to.push_back({Level::warn, "sentinel_disagrees", address,
+    to.push_back({Level::warn, Code::sentinel_disagrees, address,
                   fmt::format("Sentinel {} sends the clients of {} to {}, and not to {}.", address,
                               group.name, watch.primary.address, group.primary),
-                  "", read_log(scene, address)});
+                  "",
+                  advise(scene, address,
+                         "If this lasts, let it reach the other Sentinels, and give all of them "
+                         "the same address for each server.")});
   for (const Watched& server : watch.all())
     if (!server.missing_rights.empty())
-      to.push_back({Level::warn, "sentinel_lacks_rights", server.address,
+      to.push_back({Level::warn,
+                    Code::sentinel_lacks_rights,
+                    server.address,
                     fmt::format("The Sentinels' user lacks {} on {}.", server.missing_rights,
                                 server.address),
                     "Without +failover a primary cannot hand its role over, and without +lease it "
                     "gets no lease.",
-                    grant_rights(scene, server)});
+                    grant_rights(scene, server),
+                    {server.address, users_of(group)}});
 }
 
 std::set<std::string> voters_set_on(const Node& node) {
@@ -89,13 +98,13 @@ void judge_voter(const Scene& scene, const std::string& address, const Node& nod
                     fmt::join(wanted, " "), address)};
   };
   if (!node.facts.is_in_quorum_mode)
-    return to.push_back({Level::warn, "voter_not_voting", address,
+    return to.push_back({Level::warn, Code::voter_not_voting, address,
                          address + " is among the voters, but does not confirm writes.",
                          "It does not run Banyan with repl-ack-mode quorum.",
                          in_its_file("`repl-ack-mode quorum` and ")});
   const bool has_settings = !node.report.settings.empty();
   if (has_settings && voters_set_on(node) != wanted)
-    to.push_back({Level::warn, "voters_differ", address,
+    to.push_back({Level::warn, Code::voters_differ, address,
                   fmt::format("The repl-voters of {} differ from those of the others.", address),
                   fmt::format("It has {}. Two majorities may then share no voter, and confirmed "
                               "writes can be lost.",
@@ -103,14 +112,14 @@ void judge_voter(const Scene& scene, const std::string& address, const Node& nod
                   in_its_file("")});
   if (!node.facts.is_complete)
     to.push_back({Level::warn,
-                  "voter_incomplete",
+                  Code::voter_incomplete,
                   address,
                   address + " may have lost writes that it had confirmed before it restarted.",
                   "It does not count in elections until it has all data of the leader.",
                   {"Wait. If no voter leads, start all of them."}});
   if (has_settings && (node.report.setting("appendonly") != "yes" ||
                        node.report.setting("appendfsync") != "always"))
-    to.push_back({Level::warn, "voter_not_durable", address,
+    to.push_back({Level::warn, Code::voter_not_durable, address,
                   address + " confirms writes before they are on its disk.",
                   "If all voters lose power at once, the last writes are lost.",
                   scene.platform.set("Make it wait for its disk.", {address},
@@ -131,7 +140,7 @@ void compare_leases(const Scene& scene, const Group& group, Findings& to) {
     return;
   const std::string lease(scene.node(leased[0]).report.setting("primary-lease"));
   to.push_back({Level::warn,
-                "lease_differs",
+                Code::lease_differs,
                 group.name,
                 fmt::format("Only some servers of {} need a lease.", group.name),
                 fmt::format("As a primary that is cut off, {} would go on accepting writes.",
@@ -156,7 +165,7 @@ void judge_sentinels(const Scene& scene, const Group& group, Findings& to) {
   compare_leases(scene, group, to);
   if (!is_watched)
     to.push_back({Level::warn,
-                  "no_sentinels",
+                  Code::no_sentinels,
                   group.name,
                   fmt::format("No Sentinel watches {}.", group.name),
                   "",
@@ -189,7 +198,7 @@ void judge_voters(const Scene& scene, const Group& group, Findings& to) {
   const std::string& subject = group.primary.empty() ? group.nodes.front() : group.primary;
   if (voters.size() < names.size())
     to.push_back({Level::warn,
-                  "voters_missing",
+                  Code::voters_missing,
                   subject,
                   fmt::format("Not all voters of {} answer.", subject),
                   fmt::format("{} of {} voters answer, and {} are required for writes.",
@@ -198,7 +207,7 @@ void judge_voters(const Scene& scene, const Group& group, Findings& to) {
                   {group.nodes.begin(), group.nodes.end()}});
   if (names.size() < 3)
     to.push_back({Level::warn,
-                  "few_voters",
+                  Code::few_voters,
                   subject,
                   fmt::format("{} has only {}, so writes are refused if one fails.", subject,
                               counted(names.size(), "voter")),

@@ -11,7 +11,7 @@ namespace {
 std::string line_of(const Finding& finding) {
   constexpr Bytes kMarks[] = {"Note: ", "Unknown: ", "", ""};
   return fmt::format("{}{} [{}]", kMarks[static_cast<std::size_t>(finding.level)],
-                     finding.sentences(), finding.code);
+                     finding.sentences(), code_name(finding.code));
 }
 
 }  // namespace

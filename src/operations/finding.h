@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "operations/caller.h"
+#include "operations/codes.h"
 
 namespace banyan::operations {
 
@@ -36,7 +37,7 @@ struct Remedy {
 
 struct Finding {
   Level level;
-  Bytes code;
+  Code code;
   std::string subject;  // a node, a machine, a zone, a site or a group; empty: the whole deployment
   std::string text;     // a sentence
   std::string evidence = {};  // sentences

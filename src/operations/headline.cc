@@ -7,40 +7,60 @@
 namespace banyan::operations {
 namespace {
 
-// The failures that a headline names, in this order. Each has a clause for one subject and for
-// several.
-struct Clause {
-  Bytes codes, one, several;
-};
-constexpr Clause kClauses[] = {
-    {"machine_down machine_unseen", "the machine {} does not answer", "{} machines do not answer"},
-    {"node_down node_unseen", "{} does not answer", "{} nodes do not answer"},
-    {"proxy_down", "the proxy {} does not answer", "{} proxies do not answer"},
-    {"clients_full node_refuses", "{} turns clients away", "{} nodes turn clients away"},
-    {"two_primaries", "{} is a second primary", "{} servers are second primaries"},
-    {"site_unlinked", "there is no link to site {}", "there is no link to {} sites"},
-    {"replica_stale", "{} is out of sync", "{} replicas are out of sync"},
-    {"link_failing", "a link of {} does not work", "links of {} nodes do not work"},
-    {"disk_error", "{} cannot write to its disk", "{} servers cannot write to their disks"},
-    {"backups_behind", "the backups are behind", "the backups are behind"}};
+// The words of a clause for one subject, and for several.
+std::pair<Bytes, Bytes> words_of(Clause clause) {
+  switch (clause) {
+    case Clause::machine:
+      return {"the machine {} does not answer", "{} machines do not answer"};
+    case Clause::node:
+      return {"{} does not answer", "{} nodes do not answer"};
+    case Clause::proxy:
+      return {"the proxy {} does not answer", "{} proxies do not answer"};
+    case Clause::refusal:
+      return {"{} turns clients away", "{} nodes turn clients away"};
+    case Clause::rival:
+      return {"{} is a second primary", "{} servers are second primaries"};
+    case Clause::site:
+      return {"there is no link to site {}", "there is no link to {} sites"};
+    case Clause::stale:
+      return {"{} is out of sync", "{} replicas are out of sync"};
+    case Clause::link:
+      return {"a link of {} does not work", "links of {} nodes do not work"};
+    case Clause::disk:
+      return {"{} cannot write to its disk", "{} servers cannot write to their disks"};
+    case Clause::password:
+      return {"{} has another password than its replicas",
+              "{} primaries have other passwords than their replicas"};
+    case Clause::expired:
+      return {"a certificate of {} has expired", "certificates of {} programs have expired"};
+    case Clause::expiring:
+      return {"a certificate of {} expires soon", "certificates of {} programs expire soon"};
+    case Clause::backups:
+      return {"the backups are behind", "the backups are behind"};
+    case Clause::none:
+      break;
+  }
+  return {};
+}
 
 // A machine stands for its programs.
 std::vector<std::string> clauses_of_failures(const Verdict& verdict) {
+  std::map<Clause, std::vector<const Finding*>> failures;
+  for (const Finding& finding : verdict.findings)
+    failures[code_facts(finding.code).clause].push_back(&finding);
+  failures.erase(Clause::none);
   std::set<std::string> covered;
   std::vector<std::string> clauses;
-  for (const Clause& clause : kClauses) {
-    const std::vector<std::string> codes = words_in(clause.codes);
+  for (const auto& [clause, findings] : failures) {
     std::set<std::string> subjects;
-    for (const Finding& finding : verdict.findings) {
-      if (std::ranges::count(codes, finding.code) == 0 || covered.contains(finding.subject))
-        continue;
-      subjects.insert(finding.subject);
-      if (&clause == &kClauses[0]) covered.insert(finding.nodes.begin(), finding.nodes.end());
+    for (const Finding* const finding : findings) {
+      if (covered.contains(finding->subject)) continue;
+      subjects.insert(finding->subject);
+      if (clause == Clause::machine) covered.insert(finding->nodes.begin(), finding->nodes.end());
     }
-    if (subjects.size() == 1)
-      clauses.push_back(fmt::format(fmt::runtime(clause.one), *subjects.begin()));
-    if (subjects.size() > 1)
-      clauses.push_back(fmt::format(fmt::runtime(clause.several), subjects.size()));
+    const auto [one, several] = words_of(clause);
+    if (subjects.size() == 1) clauses.push_back(fmt::format(fmt::runtime(one), *subjects.begin()));
+    if (subjects.size() > 1) clauses.push_back(fmt::format(fmt::runtime(several), subjects.size()));
   }
   return clauses;
 }
@@ -107,14 +127,15 @@ Outage outage_of(const Survey& survey, const Group& group) {
   if (primary.is_up() &&
       (!primary.facts.reads_refusal.empty() || is_stopped_by_others(survey, primary)))
     return Outage::all;
-  if (primary.turns_clients_away()) return primary.is_full() ? Outage::new_clients : Outage::all;
+  if (primary.turns_clients_away())
+    return primary.is_up() || primary.is_full() ? Outage::new_clients : Outage::all;
   return primary.is_up() && !primary.facts.writes_refusal.empty() ? Outage::writes : Outage::none;
 }
 
 // With a single group, the outage itself says how much is not served.
 std::string headline_of_outage(const Survey& survey, const Verdict& verdict) {
   constexpr std::size_t kCausesShown = 2;
-  const Finding* const general = verdict.find({"not_restored", "no_servers"});
+  const Finding* const general = verdict.find({Code::not_restored, Code::no_servers});
   if (general != nullptr) return general->text;
   std::string text =
       survey.slots() != 0 || survey.groups().size() > 1 ? sentence_of_extent(survey) : "";

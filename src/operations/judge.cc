@@ -36,6 +36,7 @@ class Judge {
     judge_silence(scene_, companions_.proxies, found_);
     for (const auto& [address, node] : survey_.nodes())
       if (node.is_up()) judge_node(scene_, address, node, found_);
+    judge_certificates(scene_, companions_.proxies, found_);
     judge_search();
     found_.insert(found_.begin(), companions_.findings.begin(), companions_.findings.end());
     conclude();
@@ -61,7 +62,7 @@ class Judge {
     const auto& slots = survey_.slots_without_owner();
     if (survey_.kind() != Kind::cluster || slots.empty()) return;
     const bool is_one = slots.size() == 1 && slots[0].first == slots[0].second;
-    found_.push_back({Level::bad, "slots_unowned", "",
+    found_.push_back({Level::bad, Code::slots_unowned, "",
                       slots_text(slots) + (is_one ? " has no owner." : " have no owner."), "",
                       assign_slots()});
     for (const auto& [number, group] : survey_.groups())
@@ -89,11 +90,16 @@ class Judge {
     const std::string what = group.slots.empty() ? group.name : slots_text(group.slots);
     if (const Node* const primary = survey_.leader_of(group)) {
       if (const std::string& refusal = primary->facts.writes_refusal; !refusal.empty())
-        found_.push_back({Level::bad, "writes_refused", group.primary,
+        found_.push_back({Level::bad, Code::writes_refused, group.primary,
                           fmt::format("{}: {} refuses writes.", what, group.primary),
                           evidence_of_refusal(primary->facts),
                           end_refusal(scene_, group.primary, refusal),
                           suspects_of(scene_, group.primary, refusal)});
+      if (count_owners(survey_).all > 1 && fails_searches(*primary))
+        found_.push_back({Level::bad, Code::searches_fail, group.primary,
+                          fmt::format("Searches that are sent to {} fail.", group.primary),
+                          "The other shards refuse its masteruser and masterauth.",
+                          copy_login(scene_, group, group.primary)});
       judge_delay(what, group.primary);
       judge_rivals(group);
       judge_successors(scene_, group, found_);
@@ -102,7 +108,7 @@ class Judge {
       out_.is_searching = true;
     } else if (group.primary.empty() || node(group.primary).state == State::down) {
       found_.push_back({Level::bad,
-                        "no_primary",
+                        Code::no_primary,
                         what,
                         what + ": no primary is available.",
                         "",
@@ -110,13 +116,14 @@ class Judge {
                         {group.nodes.begin(), group.nodes.end()}});
     } else if (!node(group.primary).turns_clients_away()) {
       found_.push_back({Level::unknown,
-                        "primary_unseen",
+                        Code::primary_unseen,
                         what,
                         fmt::format("{}: {} cannot be reached from here.", what, group.primary),
                         "",
                         {},
                         {group.primary}});
     }
+    judge_passwords(scene_, group, found_);
     judge_sentinels(scene_, group, found_);
     judge_voters(scene_, group, found_);
   }
@@ -129,10 +136,11 @@ class Judge {
           facts.run_id == node(group.primary).facts.run_id)
         continue;
       const bool takes_writes = facts.writes_refusal.empty() && survey_.kind() != Kind::cluster;
-      found_.push_back({Level::warn, takes_writes ? "two_primaries" : "former_primary", address,
+      found_.push_back({Level::warn, takes_writes ? Code::two_primaries : Code::former_primary,
+                        address,
                         fmt::format("{} also claims to be a primary, in addition to {}.", address,
                                     group.primary),
-                        takes_writes ? "Both accept writes." : "", read_log(scene_, address)});
+                        takes_writes ? "Both accept writes." : "", demote(scene_, group, address)});
     }
   }
 
@@ -142,7 +150,7 @@ class Judge {
     const Facts& facts = node(address).facts;
     if (!facts.delays_writes || !facts.writes_refusal.empty()) return;
     found_.push_back(
-        {Level::warn, "writes_delayed", address,
+        {Level::warn, Code::writes_delayed, address,
          fmt::format("{}: {} makes all writes wait.", what, address),
          fmt::format("No replica is within its primary-max-lag of {} ms.", facts.lag_bound_ms),
          end_refusal(scene_, address, kRefusal), suspects_of(scene_, address, kRefusal)});
@@ -152,7 +160,7 @@ class Judge {
     const std::optional<BackupAges> ages = survey_.backup_of(group);
     if (!ages && companions_.has_backups)
       found_.push_back({Level::warn,
-                        "backups_missing",
+                        Code::backups_missing,
                         group.primary,
                         fmt::format("No backup of {} has been reported.", group.primary),
                         "",
@@ -161,7 +169,7 @@ class Judge {
     if (ages && !ages->warnings().empty())
       found_.push_back(
           {Level::warn,
-           "backups_behind",
+           Code::backups_behind,
            group.primary,
            fmt::format("The backups of {} are behind.", group.primary),
            fmt::format("The last report means that {}. If they were stopped on purpose, send it "
@@ -178,17 +186,18 @@ class Judge {
     const bool has_asked_all = count(State::waiting) == 0;
     out_.is_searching |= has_none || count(State::up) == 0;
     const auto is_refusing = [](const auto& entry) { return entry.second.turns_clients_away(); };
-    Finding none = {Level::bad, "no_servers", "", "No server can be reached."};
+    Finding none = {Level::bad, Code::no_servers, "", "No server can be reached."};
     for (const auto& [address, its] : survey_.nodes()) none.nodes.insert(address);
     if (count(State::up) > 0) none.text = "The servers cannot be found.";
     if (std::ranges::any_of(survey_.nodes(), is_refusing) && count(State::up) == 0)
       none.text = "No server accepts this client.";
-    if (has_asked_all && (count(State::up) == 0 || (has_none && out_.find({"question_refused"}))))
+    if (has_asked_all &&
+        (count(State::up) == 0 || (has_none && out_.find({Code::question_refused}))))
       found_.insert(found_.begin(), std::move(none));
   }
 
   void form_incidents() {
-    std::set<std::pair<Bytes, std::string>> seen;
+    std::set<std::pair<Code, std::string>> seen;
     std::erase_if(found_,
                   [&](const Finding& its) { return !seen.emplace(its.code, its.subject).second; });
     std::ranges::stable_sort(found_, std::ranges::greater(), &Finding::level);
@@ -201,7 +210,7 @@ class Judge {
     const bool has_answers = count(State::up) > 0 || count(State::waiting) == 0;
     const bool has_outage =
         has_answers && std::ranges::count(found_, Level::bad, &Finding::level) > 0;
-    const bool is_unseen = has_answers && out_.find({"primary_unseen"}) != nullptr;
+    const bool is_unseen = has_answers && out_.find({Code::primary_unseen}) != nullptr;
     out_.is_searching &= !has_outage && !is_unseen;
     const Resilience resilience = has_outage || is_unseen || out_.is_searching
                                       ? Resilience()
@@ -216,7 +225,7 @@ class Judge {
       out_.headline = fmt::format("Only {} of {} nodes can be reached from here.", count(State::up),
                                   survey_.nodes().size());
     else
-      out_.headline = out_.find({"primary_unseen"})->text;
+      out_.headline = out_.find({Code::primary_unseen})->text;
     out_.level = has_outage                               ? Level::bad
                  : out_.headline.starts_with("Serving; ") ? Level::fine
                                                           : Level::warn;
@@ -231,7 +240,7 @@ class Judge {
 
 }  // namespace
 
-const Finding* Verdict::find(std::initializer_list<Bytes> codes) const {
+const Finding* Verdict::find(std::initializer_list<Code> codes) const {
   const auto found = std::ranges::find_first_of(findings, codes, {}, &Finding::code);
   return found == findings.end() ? nullptr : &*found;
 }

@@ -1,6 +1,6 @@
 // The judge of a deployment: it says whether clients are served, whether they would still be served
 // after the next failure, and what is wrong. The dashboard, `banyan doctor`, `banyan deploy` and
-// the operator all print its findings. docs/operation/findings.md lists their codes.
+// the operator all print its findings. codes.h lists their codes.
 //
 // The programs share one judge so that they cannot contradict each other. It does not predict who
 // wins an election: every replica that can be promoted must be able to serve, and every Sentinel
@@ -32,5 +32,8 @@ struct Companions {
 };
 
 Verdict judge(const Survey& survey, const Companions& companions = {});
+// For a caller that examines a proxy by itself.
+std::vector<Finding> judge_certificates_of_proxy(const std::string& address,
+                                                 const CertificateTimes& left);
 
 }  // namespace banyan::operations

@@ -128,7 +128,8 @@ TEST_F(JudgeOfGroup, a_full_server_gets_the_remedy_for_what_takes_its_memory) {
                                "memory_full_limit:{}\nmemory_full_holders:{}\n",
                                limit, holders));
     headline();
-    const auto found = std::ranges::find(all.verdict.findings, "writes_refused", &Finding::code);
+    const auto found =
+        std::ranges::find(all.verdict.findings, Code::writes_refused, &Finding::code);
     return found == all.verdict.findings.end() ? "" : found->remedy.text();
   };
   EXPECT_TRUE(remedy_with("memory-budget", "data=500,site_journal=300,novel=150,clients=5")
@@ -291,8 +292,8 @@ TEST_F(JudgeOfGroup, voters_must_agree_and_keep_their_writes) {
                                          {"appendfsync", i == 2 ? "no" : "always"}}},
                            0);
   all.headline();
-  EXPECT_EQ(all.verdict.find({"voters_differ"})->subject, server_on(1));
-  EXPECT_EQ(all.verdict.find({"voter_not_durable"})->subject, server_on(2));
+  EXPECT_EQ(all.verdict.find({Code::voters_differ})->subject, server_on(1));
+  EXPECT_EQ(all.verdict.find({Code::voter_not_durable})->subject, server_on(2));
   EXPECT_EQ(all.codes(), "voter_not_durable voters_differ");
 }
 
@@ -306,7 +307,7 @@ TEST(JudgeOfServers, a_voter_that_follows_nobody_is_found) {
   all.set_fields(server_on(2), "quorum_state:asking\nwrites_refusal:NOREPLICAS\n");
   all.primary(server_on(2));
   EXPECT_TRUE(all.headline().starts_with("Serving"));
-  EXPECT_EQ(all.verdict.find({"former_primary"})->subject, server_on(2));
+  EXPECT_EQ(all.verdict.find({Code::former_primary})->subject, server_on(2));
 }
 
 TEST(JudgeOfServers, servers_without_sentinels_only_need_to_be_apart) {

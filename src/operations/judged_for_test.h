@@ -32,7 +32,8 @@ class Judged : public Imagined {
     std::set<std::string> all;
     for (const Finding& each : verdict.findings)
       if (each.level != Level::fine)
-        all.insert(fmt::format("{}{}", each.code, each.level == Level::unknown ? "?" : ""));
+        all.insert(
+            fmt::format("{}{}", code_name(each.code), each.level == Level::unknown ? "?" : ""));
     return fmt::format("{}", fmt::join(all, " "));
   }
   bool has_problem(Bytes text) const {

@@ -13,7 +13,7 @@ constexpr Duration kMendingTime = 60s;
 
 const Finding* finding_in(const Verdict& verdict, Bytes code, Bytes subject) {
   const auto found = std::ranges::find_if(verdict.findings, [&](const Finding& its) {
-    return its.code == code && its.subject == subject;
+    return code_name(its.code) == code && its.subject == subject;
   });
   return found == verdict.findings.end() ? nullptr : &*found;
 }
@@ -46,7 +46,8 @@ Progress look_at_remedy(const Plan& plan, const Survey& survey) {
         node == survey.nodes().end() || !node->second.is_up())
       return {.text = fmt::format("Waiting for {} to answer.", order.address)};
   const Group* const group = survey.find_group(plan.steps.front().orders.back().address);
-  const bool is_hidden = plan.mended_code.starts_with("critical_")
+  const std::optional<Code> code = code_named(plan.mended_code);
+  const bool is_hidden = code == Code::critical_machine || code == Code::critical_zone
                              ? !verdict.headline.starts_with("Serving")
                              : group != nullptr && survey.leader_of(*group) == nullptr;
   if (verdict.is_searching || is_hidden) return {.text = verdict.headline};

@@ -6,6 +6,7 @@ namespace banyan::operations {
 
 bool Node::is_full() const {
   if (!is_up()) return refuses_login && error.contains(kNoRoomForClients);
+  if (trial_error.contains(kNoRoomForClients)) return true;
   const std::size_t followers = facts.replicas.size() + facts.relays.size();
   return facts.clients_max > 0 &&
          facts.clients + static_cast<std::int64_t>(followers) >= facts.clients_max;

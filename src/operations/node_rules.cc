@@ -9,21 +9,26 @@ Remedy mend_link(const Scene& scene, const std::string& address, const Facts::Li
   const Group* const group = error == nullptr ? nullptr : scene.survey.find_group(error->peer);
   const bool is_login =
       group != nullptr && (error->text.contains("WRONGPASS") || error->text.contains("NOAUTH"));
-  return is_login ? copy_login(scene, *group, address) : read_log(scene, address);
+  if (is_login) return copy_login(scene, *group, address);
+  return advise(scene, address,
+                error != nullptr && error->text.contains("NOPERM")
+                    ? "Give its user the permission that the error names, on all servers."
+                    : "Start its peer, or let the two reach each other: check the address, the "
+                      "firewall and the certificates.");
 }
 
 void judge_copy(const Scene& scene, const std::string& address, const Node& node, Findings& to) {
   const Facts& facts = node.facts;
   if (facts.is_loading)
-    to.push_back({Level::warn, "loading", address, address + " is loading its data."});
+    to.push_back({Level::warn, Code::loading, address, address + " is loading its data."});
   if (!facts.copy_error.empty()) {
-    to.push_back({Level::warn, "replica_stale", address,
+    to.push_back({Level::warn, Code::replica_stale, address,
                   address + " is out of sync with its primary.", sentence("It " + facts.copy_error),
-                  read_log(scene, address)});
+                  resume_copying(scene, address)});
   } else if (facts.is_replica && !node.is_following()) {
     const Facts::LinkError* const error = facts.link_error(facts.primary);
     to.push_back({Level::warn,
-                  "replica_stale",
+                  Code::replica_stale,
                   address,
                   fmt::format("{} is disconnected from its primary {}, so its data is stale.",
                               address, facts.primary),
@@ -31,15 +36,19 @@ void judge_copy(const Scene& scene, const std::string& address, const Node& node
                   mend_link(scene, address, error),
                   {address, facts.primary}});
   } else if (facts.is_replica && !facts.reads_refusal.empty()) {
-    to.push_back({Level::warn, "reads_refused", address, address + " refuses reads.",
+    to.push_back({Level::warn, Code::reads_refused, address, address + " refuses reads.",
                   sentence("It reports: " + facts.reads_refusal),
                   end_refusal(scene, address, facts.reads_refusal),
                   suspects_of(scene, address, facts.reads_refusal)});
   }
   if (!facts.refused_replica.empty())
-    to.push_back({Level::warn, "replica_refused", facts.refused_replica,
-                  fmt::format("{} cannot hold the data of {}.", facts.refused_replica, address),
-                  "It receives no writes and does not count as a copy.", read_log(scene, address)});
+    to.push_back(
+        {Level::warn, Code::replica_refused, facts.refused_replica,
+         fmt::format("{} cannot hold the data of {}.", facts.refused_replica, address),
+         "It receives no writes and does not count as a copy.",
+         advise(
+             scene, address,
+             "Replace it with this version of Banyan, or delete the data that it cannot hold.")});
 }
 
 // The servers of a machine are taken to share its disk, unless they are pods.
@@ -54,11 +63,12 @@ std::set<std::string> disk_sharers_of(const Scene& scene, const std::string& add
 void judge_storage(const Scene& scene, const std::string& address, const Node& node, Findings& to) {
   const Facts& facts = node.facts;
   if (!facts.disk_error.empty())
-    to.push_back({Level::warn, "disk_error", address, sentence(address + " " + facts.disk_error),
-                  "", end_refusal(scene, address, "MISCONF"), disk_sharers_of(scene, address)});
+    to.push_back({Level::warn, Code::disk_error, address,
+                  sentence(address + " " + facts.disk_error), "",
+                  end_refusal(scene, address, "MISCONF"), disk_sharers_of(scene, address)});
   if (!facts.dropped_file.empty())
     to.push_back({Level::warn,
-                  "dropped_writes",
+                  Code::dropped_writes,
                   address,
                   fmt::format("{} had {}, and has saved them to {}.", address,
                               facts.dropped_file.contains("-site-")
@@ -70,12 +80,12 @@ void judge_storage(const Scene& scene, const std::string& address, const Node& n
   if (facts.memory_max > 0 && facts.memory > facts.memory_max / 10 * 9) {
     const bool is_cache = !node.report.setting("maxmemory-policy").empty() &&
                           node.report.setting("maxmemory-policy") != "noeviction";
-    to.push_back({is_cache ? Level::fine : Level::warn, "memory_full", address,
-                  address + " has used 90 % of its maxmemory.",
+    to.push_back({is_cache ? Level::fine : Level::warn, Code::memory_full, address,
+                  address + " has used more than 90 % of its maxmemory.",
                   is_cache ? "It evicts keys when it is full." : memory_evidence(facts),
                   end_refusal(scene, address, "OOM")});
   } else if (facts.full_limit == "memory-budget" && facts.writes_refusal.empty()) {
-    to.push_back({Level::warn, "memory_full", address,
+    to.push_back({Level::warn, Code::memory_full, address,
                   address + " has just refused writes for lack of memory.", memory_evidence(facts),
                   end_refusal(scene, address, "OOM")});
   }
@@ -89,7 +99,7 @@ void judge_site(const Scene& scene, const std::string& address, const Node& node
   const auto lacks_aof = [](const Node& its) { return !its.facts.has_aof; };
   if (group != nullptr && !facts.sites.empty() && !facts.has_aof)
     to.push_back(
-        {Level::warn, "site_not_durable", address,
+        {Level::warn, Code::site_not_durable, address,
          fmt::format("The active site at {} has no append-only file.", address),
          "After a crash it loses the writes that it had not sent, and must copy another "
          "site before it serves again.",
@@ -97,7 +107,7 @@ void judge_site(const Scene& scene, const std::string& address, const Node& node
                             {"appendonly", "yes"})});
   if (facts.lacks_site_data)
     to.push_back({Level::warn,
-                  "site_incomplete",
+                  Code::site_incomplete,
                   address,
                   fmt::format("The active site at {} lacks data that another site has.", address),
                   "Until it has copied them, clients may miss keys, and keys with a home cannot be "
@@ -108,14 +118,16 @@ void judge_site(const Scene& scene, const std::string& address, const Node& node
     const auto error = std::ranges::find(facts.link_errors, site.name, &Facts::LinkError::name);
     to.push_back(
         {Level::warn,
-         "site_unlinked",
+         Code::site_unlinked,
          site.name,
          fmt::format("{} has no link to the site {}, so the data of the two sites is diverging.",
                      address, site.name),
          error == facts.link_errors.end() ? "" : sentence("It reports: " + error->text),
          site.state == "down" ? Remedy{"Check that the site runs at this address.",
                                        {cli + " CONFIG GET active-peer"}}
-                              : read_log(scene, address),
+                              : advise(scene, address,
+                                       "Correct what the error names at either site, or remove the "
+                                       "site from active-peer."),
          {address}});
   }
 }
@@ -134,7 +146,7 @@ void judge_links(const Scene& scene, const std::string& address, const Node& nod
   const std::string& peer = *peers.begin();
   const Facts::LinkError* const error = node.facts.link_error(peer);
   to.push_back(
-      {Level::warn, "link_failing", address,
+      {Level::warn, Code::link_failing, address,
        fmt::format("{}{} has no working link to {}{}.", node.is_sentinel ? "Sentinel " : "",
                    address, peer, peers.size() > 1 ? " and other nodes" : ""),
        error != nullptr   ? sentence("It reports: " + error->text)
@@ -143,6 +155,9 @@ void judge_links(const Scene& scene, const std::string& address, const Node& nod
                           : "That node runs, so a firewall may block the cluster bus.",
        mend_link(scene, address, error), peers});
   to.back().nodes.insert(address);
+  if (const Group* const group = survey.find_group(peer);
+      group != nullptr && error != nullptr && concerns_login(error->text))
+    to.back().nodes.insert(users_of(*group));
 }
 
 // A Sentinel that lacks a group which others watch can be given that group again.
@@ -167,7 +182,8 @@ void judge_refused_question(const Scene& scene, const std::string& address, cons
           {"SENTINEL", "MONITOR", group.watched_as, primary->host, std::to_string(primary->port),
            std::to_string(watch.primary.quorum)}}});
   }
-  to.push_back({concerns_login(refusal) ? Level::unknown : Level::warn, "question_refused", address,
+  to.push_back({concerns_login(refusal) ? Level::unknown : Level::warn, Code::question_refused,
+                address,
                 fmt::format("{}{} refuses a monitoring command.",
                             node.is_sentinel ? "Sentinel " : "", address),
                 sentence("It reports: " + refusal), std::move(remedy)});

@@ -130,7 +130,7 @@ Remedy promote(const Scene& scene, const Group& group, const std::string& best) 
     return is_cluster ? take_over(scene, best, "voters") : shrink_voters(scene, group);
   if (successor.facts.is_loading) return {fmt::format("Wait until {} has loaded its data.", best)};
   if (successor.facts.is_in_quorum_mode)
-    return {"The voters elect a primary by themselves. This says why they have not.",
+    return {"Start the voters that are missing, and mend their links. They then elect a primary.",
             {scene.platform.log(best)}};
   if (is_cluster && !count_owners(scene.survey).are_majority())
     return take_over(scene, best, "primaries");

@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "base/certificate_times.h"
+
 namespace banyan::operations {
 
 struct ProxyView {
@@ -16,7 +18,8 @@ struct ProxyView {
   std::string address;
   State state = State::waiting;
   std::optional<std::int64_t> clients = {}, requests_per_s = {};
-  std::string error = {};  // why it is down, or why it has no figures
+  std::string error = {};              // why it is down, or why it has no figures
+  CertificateTimes certificates = {};  // the time that they have left
 };
 
 }  // namespace banyan::operations

@@ -78,7 +78,7 @@ Remedy find_replicas(const Scene& scene, const std::string& address, Bytes refus
   if (group != nullptr && facts.voters.empty() &&
       number_set_on(scene.node(address), "min-replicas-to-write") > facts.good_replicas)
     return need_fewer_replicas(scene, *group);
-  return {"This shows its replicas, its voters and its lease.",
+  return {"Start the replicas, voters or Sentinels that it lacks. This shows them.",
           {scene.platform.cli(address) + " INFO replication"}};
 }
 
@@ -89,6 +89,18 @@ std::set<std::string> Scene::members_of(const Group& group) const {
   for (const auto& [address, its] : survey.nodes())
     if (its.watches.contains(group.watched_as)) members.insert(address);
   return members;
+}
+
+std::set<std::string> Scene::copies_of(const Group& group) const {
+  std::set<std::string> copies(group.nodes.begin(), group.nodes.end());
+  for (const auto& [address, its] : survey.nodes()) {
+    if (its.state != Node::State::down || its.is_sentinel) continue;
+    const Group* const own = survey.find_group(address);
+    const bool is_stray = own == nullptr || !survey.serves_keys(*own);
+    if (is_stray && (its.watched_as.empty() || its.watched_as == group.watched_as))
+      copies.insert(address);
+  }
+  return copies;
 }
 
 std::vector<std::string> Scene::sentinels_of(const Group& group) const {
@@ -122,8 +134,53 @@ Remedy start_again(const Scene& scene, const std::vector<std::string>& addresses
   return remedy;
 }
 
-Remedy read_log(const Scene& scene, const std::string& address) {
-  return {"", {scene.platform.log(address)}};
+Remedy advise(const Scene& scene, const std::string& address, std::string decision) {
+  return {std::move(decision), {scene.platform.log(address)}};
+}
+
+// Only the attempt to kill a script shows whether it has written.
+Remedy end_script(const Scene& scene, const std::string& address) {
+  const std::string cli = scene.platform.cli(address), restart = scene.platform.restart(address);
+  return {
+      fmt::format("Wait for the script, or end it. If it has written, that takes a stop of the "
+                  "server, which loses the data that it has neither logged nor replicated.{}",
+                  restart.empty() ? " Start the server again afterwards." : ""),
+      {fmt::format("if {0} {1} KILL 2>&1 | grep UNKILLABLE; then {0} SHUTDOWN NOSAVE NOW;{2} fi",
+                   cli, scene.node(address).error.contains("FUNCTION KILL") ? "FUNCTION" : "SCRIPT",
+                   restart.empty() ? "" : " " + restart + ";")}};
+}
+
+Remedy demote(const Scene& scene, const Group& group, const std::string& address) {
+  const std::optional<Address> primary = parse_address(group.primary);
+  if (!primary || scene.survey.kind() == Survey::Kind::cluster ||
+      scene.node(address).facts.is_in_quorum_mode)
+    return advise(
+        scene, address,
+        "It follows the primary when it hears of it, so mend its links to the other nodes.");
+  Remedy remedy = scene.platform.send(
+      fmt::format("If this lasts, decide whose data to keep. To keep those of {}, stop the clients "
+                  "of {}, and demote it. Banyan saves the writes that only it has to a file.",
+                  group.primary, address),
+      {{address, {"REPLICAOF", primary->host, std::to_string(primary->port)}}});
+  remedy.loss = Destruction{1, "server whose data are replaced"};
+  return remedy;
+}
+
+// No line carries out one of the two choices, because pasting the wrong one would lose data.
+Remedy resume_copying(const Scene& scene, const std::string& address) {
+  const Facts& facts = scene.node(address).facts;
+  if (!facts.refuses_copy)
+    return advise(scene, address,
+                  "Give it the memory, the disk space or the version that the error calls for, or "
+                  "replace it.");
+  const Bytes promotion = scene.survey.kind() == Survey::Kind::cluster
+                              ? "CLUSTER FAILOVER FORCE"
+                              : "REPLICAOF NO ONE, and make the other servers follow it";
+  return {fmt::format(
+      "It refuses to copy its primary. If that lasts, decide whose data to keep. To keep those of "
+      "{0}, send it {2}. To give them up, send {1} REPLICAOF NO ONE; the replica then saves its "
+      "data to a file.",
+      address, facts.primary, promotion)};
 }
 
 Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal) {
@@ -140,14 +197,18 @@ Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal
       return scene.platform.send("End the pause, unless a handover is under way.",
                                  {{address, {"CLIENT", "UNPAUSE"}}});
     case Refusal::site_lag:
-      return {"This shows which site lags.", {scene.platform.cli(address) + " ACTIVE STATUS"}};
+      return {"Start or relieve the site that lags, or raise active-max-lag. This shows the site.",
+              {scene.platform.cli(address) + " ACTIVE STATUS"}};
     case Refusal::cluster:
     case Refusal::none:
     case Refusal::other:
       break;
   }
   if (group != nullptr && lacks_voters(scene, *group)) return replace_primary(scene, *group);
-  if (refusal_of(refusal) != Refusal::cluster) return read_log(scene, address);
+  if (refusal_of(refusal) != Refusal::cluster)
+    return advise(scene, address,
+                  "Look the code of the error up under \"Error replies\" in the manual, and remove "
+                  "its cause.");
   if (refusal.contains("primary-max-lag"))
     return scene.platform.set(
         "Start the replica for which it waits. Only if that is lost for good, give up the writes "
@@ -281,7 +342,9 @@ Remedy copy_login(const Scene& scene, const Group& group, const std::string& to)
 
 Remedy restart_backups(const Scene& scene) {
   const Platform& platform = scene.platform;
-  const std::string advice = "The log of the backup program says why.";
+  const std::string advice =
+      "Start the backup program, or give it back the access to its destination that its log asks "
+      "for.";
   if (platform.is_kubernetes())
     return {
         advice,

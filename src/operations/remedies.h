@@ -25,12 +25,21 @@ struct Scene {
   }
   // The group's servers and Sentinels, whether they answer or not.
   std::set<std::string> members_of(const Group& group) const;
+  // The group's servers, and the dead ones that may have belonged to it. A primary that was
+  // replaced before it was first asked is in no group that has keys.
+  std::set<std::string> copies_of(const Group& group) const;
   std::vector<std::string> sentinels_of(const Group& group) const;  // those that answer
 };
 
 // Of the nodes and proxies that do not answer.
 Remedy start_again(const Scene& scene, const std::vector<std::string>& addresses, bool is_machine);
-Remedy read_log(const Scene& scene, const std::string& address);
+// For a decision that no command carries out. The line shows the log, which has the details.
+Remedy advise(const Scene& scene, const std::string& address, std::string decision);
+Remedy end_script(const Scene& scene, const std::string& address);
+// For a server that claims to be a primary beside that of the group.
+Remedy demote(const Scene& scene, const Group& group, const std::string& address);
+// For a replica that has a Facts::copy_error.
+Remedy resume_copying(const Scene& scene, const std::string& address);
 // For a group whose primary is down, or has lost the majority of its voters.
 Remedy replace_primary(const Scene& scene, const Group& group);
 // For the error with which a server refuses commands.

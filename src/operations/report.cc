@@ -23,6 +23,8 @@ void Report::take(const client::Words& question, const resp::Value& reply) {
       if (const Bytes kind = take_until(rest, ' '); kind == "user" || kind == "role")
         (kind == "user" ? users : roles).emplace(take_until(rest, ' '), line.text);
     }
+  } else if (command == "FT._LIST") {
+    has_indexes = !reply.items.empty();
   } else if (command == "COMMAND") {
     lacking_commands.clear();
     for (std::size_t i = 0; i < reply.items.size() && i + 2 < question.size(); ++i)

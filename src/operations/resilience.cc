@@ -85,7 +85,7 @@ class Loss {
 
   std::set<std::string> others_of(const Group& group) const {
     std::set<std::string> others = {group.name};
-    for (const std::string& address : group.nodes)
+    for (const std::string& address : scene_.copies_of(group))
       if (!lost_.contains(address)) others.insert(address);
     return others;
   }
@@ -145,6 +145,10 @@ class Loss {
         leader != group.primary && !names.empty())
       return Consequence{leader + " could take over without the users of " + group.primary,
                          copy_users(scene_, group.primary, leader, names),
+                         {leader}};
+    if (leader != group.primary && fails_searches(node(leader)))
+      return Consequence{leader + " could take over, and its searches would then fail",
+                         copy_login(scene_, group, leader),
                          {leader}};
     if (leader != group.primary && is_too_small(node(leader), node(group.primary)))
       return Consequence{leader + " could take over, and would then evict keys or refuse writes",
@@ -328,7 +332,7 @@ Resilience judge_resilience(const Scene& scene, std::span<const ProxyView> views
   for (const ProxyView& proxy : views)
     (proxy.state == ProxyView::State::up ? proxies : other_proxies).insert(proxy.address);
   const Cuts cuts = cuts_between_primaries(survey);
-  const auto find_critical = [&](const Places& places, Bytes code, Bytes article) {
+  const auto find_critical = [&](const Places& places, Code code, Bytes article) {
     std::vector<std::string> names;
     for (const auto& [name, lost] : places) {
       const Outcome outcome = !proxies.empty() && std::ranges::includes(lost, proxies)
@@ -347,11 +351,11 @@ Resilience judge_resilience(const Scene& scene, std::span<const ProxyView> views
     return names;
   };
   auto [machines, zones] = machines_and_zones(survey, proxies);
-  Resilience found = {.critical_machines = find_critical(machines, "critical_machine", "")};
+  Resilience found = {.critical_machines = find_critical(machines, Code::critical_machine, "")};
   const bool has_unknown_zone = zones.erase("") > 0;
   if (zones.size() < 2) return found;
   found.knows_zones = !has_unknown_zone;
-  found.critical_zones = find_critical(zones, "critical_zone", "zone ");
+  found.critical_zones = find_critical(zones, Code::critical_zone, "zone ");
   return found;
 }
 

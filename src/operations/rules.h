@@ -20,6 +20,9 @@ using Findings = std::vector<Finding>;
 void judge_silence(const Scene& scene, std::span<const ProxyView> proxies, Findings& to);
 // What one node that answers reports about itself and its links.
 void judge_node(const Scene& scene, const std::string& address, const Node& node, Findings& to);
+// The certificates of all nodes and proxies, and the passwords of a group.
+void judge_certificates(const Scene& scene, std::span<const ProxyView> proxies, Findings& to);
+void judge_passwords(const Scene& scene, const Group& group, Findings& to);
 // Whether the Sentinels or voters of a group could replace its primary.
 void judge_sentinels(const Scene& scene, const Group& group, Findings& to);
 void judge_voters(const Scene& scene, const Group& group, Findings& to);
@@ -44,6 +47,7 @@ bool is_successor(const Node& node, const Group& group);
 // Users are not replicated. Returns those of the primary who could not work on this replica as they
 // do now.
 std::vector<std::string> users_lacking(const Node& replica, const Node& primary);
-std::string sentence(Bytes text);  // ends the text with a period
+std::string title_of(const std::string& address, const Node& node);  // "Sentinel 10.0.0.1:26379"
+std::string sentence(Bytes text);                                    // ends the text with a period
 
 }  // namespace banyan::operations

@@ -6,10 +6,6 @@
 namespace banyan::operations {
 namespace {
 
-std::string title_of(const std::string& address, const Node& node) {
-  return (node.is_sentinel ? "Sentinel " : "") + address;
-}
-
 // An outage if the node is a primary that has keys to serve.
 Level level_of_refusal(const Survey& survey, const std::string& address) {
   const Group* const group = survey.find_group(address);
@@ -24,34 +20,39 @@ void judge_rejection(const Scene& scene, const std::string& address, const Node&
       node.is_up() ? fmt::format("It has as many as its maxclients of {}.", node.facts.clients_max)
                    : sentence("It reports: " + node.error);
   if (node.is_full())
-    return to.push_back({level, "clients_full", address,
+    return to.push_back({level, Code::clients_full, address,
                          title_of(address, node) + " refuses new connections.", evidence,
                          free_connections(scene, address)});
-  to.push_back(
-      {level, "node_refuses", address, title_of(address, node) + " refuses commands.", evidence,
-       node.error.contains("BUSY ")
-           ? Remedy{"A script that has not written yet can be ended.",
-                    {scene.platform.cli(address) +
-                     (node.error.contains("FUNCTION KILL") ? " FUNCTION" : " SCRIPT") + " KILL"}}
-           : read_log(scene, address)});
+  if (node.is_up())
+    return to.push_back({level,
+                         Code::connections_fail,
+                         address,
+                         title_of(address, node) + " accepts no new connections.",
+                         sentence("The error is: " + node.trial_error),
+                         {"Correct what the error names: its certificate, its limit on open files, "
+                          "or a firewall."}});
+  to.push_back({level, Code::node_refuses, address, title_of(address, node) + " refuses commands.",
+                evidence,
+                node.error.contains("BUSY ") ? end_script(scene, address)
+                                             : end_refusal(scene, address, node.error)});
 }
 
 void judge_silent_node(const Scene& scene, const std::string& address, const Node& node,
                        Findings& to) {
   const std::string name = title_of(address, node), error = sentence("The error is: " + node.error);
   if (node.state == Node::State::down)
-    to.push_back({Level::warn, "node_down", address, name + " is down.", error,
+    to.push_back({Level::warn, Code::node_down, address, name + " is down.", error,
                   start_again(scene, {address}, false)});
   else if (node.refuses_login)
     to.push_back({Level::unknown,
-                  "node_unseen",
+                  Code::node_unseen,
                   address,
                   name + " refuses the login from here.",
                   error,
                   {"Check the user and the password of who asks."}});
   else
     to.push_back({Level::unknown,
-                  "node_unseen",
+                  Code::node_unseen,
                   address,
                   name + " cannot be reached from here.",
                   error,
@@ -65,7 +66,7 @@ void judge_proxies(const Scene& scene, std::span<const ProxyView> proxies, Findi
     draining += proxy.state == ProxyView::State::draining;
     if (proxy.state != ProxyView::State::down) continue;
     down.insert(proxy.address);
-    to.push_back({Level::warn, "proxy_down", proxy.address,
+    to.push_back({Level::warn, Code::proxy_down, proxy.address,
                   fmt::format("The proxy {} does not answer.", proxy.address),
                   sentence("The error is: " + proxy.error),
                   start_again(scene, {proxy.address}, false)});
@@ -75,7 +76,7 @@ void judge_proxies(const Scene& scene, std::span<const ProxyView> proxies, Findi
   for (const ProxyView& proxy : proxies)
     if (proxy.state == ProxyView::State::draining)
       remedy.lines.push_back(scene.platform.cli(proxy.address) + " PROXY RESUME");
-  to.push_back({Level::bad, "no_proxy", "",
+  to.push_back({Level::bad, Code::no_proxy, "",
                 draining == 0 ? "No proxy answers." : "No proxy is offered to new clients.", "",
                 std::move(remedy), std::move(down)});
 }
@@ -106,11 +107,11 @@ void judge_machines(const Scene& scene, std::span<const ProxyView> proxies, Find
     if (!is_any_up || its.is_alive || its.silent.size() < 2) continue;
     Finding& found = to.emplace_back(
         its.is_confirmed
-            ? Finding{Level::warn, "machine_down", name,
+            ? Finding{Level::warn, Code::machine_down, name,
                       fmt::format("The machine {} is down, or none of its programs runs.", name),
                       "", start_again(scene, its.silent, true)}
             : Finding{Level::unknown,
-                      "machine_unseen",
+                      Code::machine_unseen,
                       name,
                       fmt::format("The machine {} cannot be reached from here.", name),
                       "",
@@ -120,6 +121,10 @@ void judge_machines(const Scene& scene, std::span<const ProxyView> proxies, Find
 }
 
 }  // namespace
+
+std::string title_of(const std::string& address, const Node& node) {
+  return (node.is_sentinel ? "Sentinel " : "") + address;
+}
 
 void judge_silence(const Scene& scene, std::span<const ProxyView> proxies, Findings& to) {
   judge_machines(scene, proxies, to);

@@ -41,7 +41,7 @@ void compare_lag_bounds(const Scene& scene, const std::string& address, const No
                         const Node& primary, Findings& to) {
   const std::int64_t wanted = primary.facts.lag_bound_ms;
   if (replica.facts.lag_bound_ms == wanted) return;
-  to.push_back({Level::warn, "max_lag_differs", address,
+  to.push_back({Level::warn, Code::max_lag_differs, address,
                 fmt::format("{} has another primary-max-lag than its primary.", address),
                 fmt::format("A failover would change the bound from {} to {} ms.", wanted,
                             replica.facts.lag_bound_ms),
@@ -85,21 +85,19 @@ void judge_successors(const Scene& scene, const Group& group, Findings& to) {
   const Node& primary = survey.nodes().at(group.primary);
   Finding none = {
       group.nodes.size() == 1 && survey.kind() == Survey::Kind::servers ? Level::fine : Level::warn,
-      "no_successor",
+      Code::no_successor,
       group.primary,
       fmt::format("{} has no replica that could take over.", group.primary),
       "",
       {},
-      {group.nodes.begin(), group.nodes.end()}};
-  none.nodes.erase(group.primary);
-  none.nodes.insert(group.name);
+      {}};
   const bool has_failover =
       survey.kind() != Survey::Kind::servers || primary.facts.is_in_quorum_mode;
   bool has_successor = false;
   for (const std::string& address : group.nodes) {
     const Node& node = survey.nodes().at(address);
     if (node.is_up() && node.facts.has_wrong_login && has_failover && group.nodes.size() > 1)
-      to.push_back({Level::warn, "login_refused", address,
+      to.push_back({Level::warn, Code::login_refused, address,
                     address + " could not log in to a new primary.",
                     "Its own users refuse its masteruser and masterauth.",
                     copy_login(scene, group, address)});
@@ -110,20 +108,26 @@ void judge_successors(const Scene& scene, const Group& group, Findings& to) {
     has_successor = true;
     compare_lag_bounds(scene, address, node, primary, to);
     if (const std::vector<std::string> names = users_lacking(node, primary); !names.empty())
-      to.push_back({Level::warn, "users_differ", address,
+      to.push_back({Level::warn,
+                    Code::users_differ,
+                    address,
                     fmt::format("{} does not have the users of its primary.", address),
                     fmt::format("These are missing, or have other passwords, rules or roles: {}.",
                                 fmt::join(names, ", ")),
-                    copy_users(scene, group.primary, address, names)});
+                    copy_users(scene, group.primary, address, names),
+                    {address, users_of(group)}});
     if (node.report.users.empty() || primary.report.users.empty())
       to.push_back({Level::fine,
-                    "users_unseen",
+                    Code::users_unseen,
                     "",
                     "The users of the replicas have not been compared with those of the primaries.",
                     "",
                     {"Give +acl|list and +config|get to the user who asks."}});
   }
   if (has_successor) return;
+  none.nodes = scene.copies_of(group);
+  none.nodes.erase(group.primary);
+  none.nodes.insert(group.name);
   none.remedy = allow_promotion(scene, group);
   to.push_back(std::move(none));
 }

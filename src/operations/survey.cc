@@ -158,6 +158,7 @@ void Survey::on_info(const std::string& address, Facts facts, UnixMs now) {
   Node& node = found->second;
   node.facts = std::move(facts);
   use_known_addresses(node.facts);
+  if (node.facts.is_replica && node.primary_since != 0) note_handover(address, node.facts.primary);
   node.heard = now;
   node.error.clear();
   node.refuses_login = false;
@@ -363,10 +364,16 @@ void Survey::on_failure(const std::string& address, Bytes why, UnixMs now, bool 
   if (found == nodes_.end()) return;
   if (why.ends_with('.')) why.remove_suffix(1);
   found->second.error = why;
+  found->second.trial_error.clear();
   found->second.refuses_login =
       refuses_login || why.contains(kNoRoomForClients) || why.contains(": BUSY ");
   if (found->second.state != Node::State::down)
     set_state(found->second, Node::State::unreachable, now);
+}
+
+void Survey::on_trial(const std::string& address, Bytes error) {
+  const auto found = nodes_.find(address);
+  if (found != nodes_.end() && found->second.is_up()) found->second.trial_error = error;
 }
 
 void Survey::on_machine(const std::string& address, const std::string& machine,

@@ -27,9 +27,10 @@ namespace banyan::operations {
 struct Node {
   enum class State : std::uint8_t { waiting, up, unreachable, down };
   State state = State::waiting;
-  std::string error = {};      // why it is not up
-  bool refuses_login = false;  // it runs, but `error` is its reply
-  UnixMs since = 0;            // when it entered this state
+  std::string error = {};        // why it is not up
+  bool refuses_login = false;    // it runs, but `error` is its reply
+  std::string trial_error = {};  // why new connections fail, although the one for the polls works
+  UnixMs since = 0;              // when it entered this state
   UnixMs heard = 0, named = 0;
   bool is_sentinel = false, is_given = false;  // `is_given`: the user named it
   bool is_called_down = false;
@@ -56,8 +57,10 @@ struct Node {
   bool is_up() const { return state == State::up; }
   bool is_following() const { return facts.is_linked && !is_unheard; }
   bool is_full() const;  // it has as many connections as it accepts
-  // It is full, or answers with an error that is not about the login of who asks.
-  bool turns_clients_away() const { return is_full() || (refuses_login && !concerns_login(error)); }
+  // It accepts no connections, or answers with an error that is not about the login of who asks.
+  bool turns_clients_away() const {
+    return is_full() || !trial_error.empty() || (refuses_login && !concerns_login(error));
+  }
   // Returns whether its own link to that node works, or nothing if it does not say.
   std::optional<bool> reaches(const std::string& address) const;
   std::set<std::string> missed_peers() const;  // all nodes that it does not reach
@@ -111,6 +114,7 @@ class Survey {
   void on_hello(Bytes message, UnixMs now);  // a message that a Sentinel has published
   void on_slot_map(const topology::SlotMap& map);
   void on_failure(const std::string& address, Bytes why, UnixMs now, bool refuses_login = false);
+  void on_trial(const std::string& address, Bytes error);  // empty if the connection has worked
   void on_machine(const std::string& address, const std::string& machine,
                   const std::string& host_name = "");
   // Forgets the node, unless it has answered since.
@@ -133,6 +137,7 @@ class Survey {
   void set_state(Node& node, Node::State state, UnixMs now);
   const std::string& mapped_replica(const std::string& primary, const std::string& listed) const;
   void use_known_addresses(Facts& facts) const;
+  void note_handover(const std::string& from, const std::string& to);
   void merge_twins(const std::string& address, UnixMs now);
   std::size_t group_of(Node& node, int depth);
   void forget(UnixMs now);
@@ -172,6 +177,10 @@ class Survey {
   std::map<std::size_t, LastBackup> backups_;  // by group
 };
 
+// Whether this node of a cluster has indexes, and cannot ask the other shards.
+inline bool fails_searches(const Node& node) {
+  return node.facts.has_wrong_login && node.report.has_indexes;
+}
 // Returns why the settings of this node keep it from being promoted, or an empty text.
 Bytes why_never_promoted(const Node& node);
 // Whether the server would accept writes as a primary only while its Sentinels answer.

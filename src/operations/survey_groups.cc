@@ -30,6 +30,19 @@ std::size_t Survey::group_of(Node& node, int depth) {
   return node.group;
 }
 
+// The nodes are polled at different moments. If a primary has begun to follow its own replica, what
+// that replica has last said about its role is out of date, and the group is not without a primary.
+void Survey::note_handover(const std::string& from, const std::string& to) {
+  const auto found = nodes_.find(to);
+  if (found == nodes_.end()) return;
+  Node& heir = found->second;
+  if (!heir.is_up() || !heir.facts.is_replica || heir.facts.primary != from) return;
+  heir.facts.is_replica = false;
+  heir.facts.primary.clear();
+  heir.facts.reads_refusal.clear();
+  heir.facts.writes_refusal.clear();
+}
+
 void Survey::build_groups() {
   groups_.clear();
   for (const auto& [address, node] : nodes_)

@@ -38,20 +38,53 @@ class Surveyor::Probe {
     timer_ = loop().call_after(pause, [this] { begin(); });
   }
 
+  const client::Login& login() {
+    if (login_ > 0) return owner_.options_.other_logins.at(login_ - 1);
+    const bool is_sentinel = node() != nullptr && node()->is_sentinel;
+    return is_sentinel ? owner_.deployment_.sentinel_login : owner_.deployment_.login;
+  }
+
+  // One failure proves nothing, because the node may just have stopped. A refused login says
+  // nothing about other clients.
+  void try_new_connection() {
+    if (trial_ || loop().now() < trial_due_) return;
+    trial_.emplace(loop(), login());
+    trial_->ask_within(
+        kReplyTimeout, to_, client::Questions().add({"PING"}),
+        [this](const Result<client::Replies>& replies) {
+          std::string error = !replies ? without_address(replies.error())
+                              : replies->front().text.contains(kNoRoomForClients)
+                                  ? replies->front().text
+                                  : "";
+          const bool is_refused = concerns_login(error);
+          if (is_refused) error.clear();
+          const bool has_failed_before = std::exchange(has_trial_failed_, !error.empty());
+          if (error.empty() || has_failed_before) survey().on_trial(address_, error);
+          if (error.empty())
+            trial_due_ = loop().now() + (is_refused ? kRefusalPause : kTrialInterval);
+          trial_.reset();
+        });
+  }
+
+  std::string without_address(const Error& cause) const {
+    std::string text = cause.describe();
+    if (const std::string address = to_.to_string() + ": "; text.starts_with(address))
+      text.erase(0, address.size());
+    return text;
+  }
+
   void begin() {
     begun_ = loop().precise_now();
     if (!line_) {
-      const client::Deployment& deployment = owner_.deployment_;
-      const bool is_sentinel = node() != nullptr && node()->is_sentinel;
-      line_.emplace(loop(), login_ > 0    ? owner_.options_.other_logins.at(login_ - 1)
-                            : is_sentinel ? deployment.sentinel_login
-                                          : deployment.login);
+      line_.emplace(loop(), login());
+      trial_due_ = begun_ + kTrialInterval;
     }
     ask(client::Questions().add({"INFO"}), [this](const client::Replies& replies) {
       if (replies[0].is_error()) return fail({Errc::custom, replies[0].text});
       survey().on_info(address_, read_info(replies[0].text), loop().unix_ms());
       failures_ = 0;
       has_worked_ = true;
+      try_new_connection();
       node() == nullptr || begun_ < views_due_ ? end_round() : inquire(*node());
     });
   }
@@ -77,6 +110,9 @@ class Surveyor::Probe {
             ? sentinel_inquiries(node.watches)
             : server_inquiries(survey().kind() == Survey::Kind::cluster && rank() < kWitnesses,
                                survey().kind() == Survey::Kind::sentinels);
+    inquiries.emplace_back();
+    if (survey().kind() == Survey::Kind::cluster && node.facts.has_wrong_login)
+      inquiries.back() = {{{"FT._LIST"}}, 5s};
     inquiries.push_back(node.is_sentinel ? Inquiry() : owner_.options_.extra);
     due_.resize(inquiries.size());
     client::Questions questions;
@@ -120,17 +156,18 @@ class Surveyor::Probe {
 
   void fail(const Error& cause) {
     line_.reset();
+    trial_.reset();
+    has_trial_failed_ = false;
+    survey().on_trial(address_, "");
     due_.clear();
     const bool is_refused = cause.code() == Errc::custom;
     // A healthy server may close connections, as a replica does when it is promoted, so the first
     // loss is retried at once.
     if (std::exchange(has_worked_, false) && cause.code() != Errc::timed_out)
       return begin_after(0us);
-    if (login_ == 0 || !is_refused) why_ = cause.describe();
+    if (login_ == 0 || !is_refused) why_ = without_address(cause);
     if (is_refused && login_++ < owner_.options_.other_logins.size()) return begin_after(0us);
     login_ = 0;
-    if (const std::size_t end = why_.find(": "); why_.starts_with(to_.to_string() + ": "))
-      why_.erase(0, end + 2);
     survey().on_failure(address_, why_, loop().unix_ms(), is_refused);
     begin_after(std::min(kInterval * (1 << std::min(failures_++, 4U)), kPauseMax / 2));
   }
@@ -138,7 +175,9 @@ class Surveyor::Probe {
   Surveyor& owner_;
   const std::string address_;
   const Address to_;
-  std::optional<client::ServerLine> line_;
+  std::optional<client::ServerLine> line_, trial_;
+  Instant trial_due_{};
+  bool has_trial_failed_ = false;
   std::size_t login_ = 0;    // 0: that of the deployment; otherwise one of the other logins
   bool has_worked_ = false;  // the present connection
   std::string why_;          // the last failure

@@ -2,7 +2,8 @@
 //
 // How it works  Each node has one connection. It is sent INFO every second, followed by those
 //               inquiries of report.h that are due. If a round takes long, the node is sent only
-//               INFO for ten times that long.
+//               INFO for ten times that long. An open connection outlives a certificate, a firewall
+//               rule or a listener, so every kTrialInterval a new one is tried, as a client would.
 // Threads       The event loop's thread.
 // Failure       A node that fails, or does not reply within kReplyTimeout, is retried later.
 #pragma once
@@ -31,6 +32,7 @@ class Surveyor {
   static constexpr Duration kInterval = 1s, kReplyTimeout = 2s, kPauseMax = 10s;
   // A refused command is counted as an error on the server, so it is seldom repeated.
   static constexpr Duration kRefusalPause = 60s;
+  static constexpr Duration kTrialInterval = 10s;
 
   Surveyor(Loop& loop, client::Deployment deployment, Survey& survey, SurveyorOptions options = {});
   ~Surveyor();

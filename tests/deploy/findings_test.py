@@ -30,6 +30,10 @@ def test_the_settings_of_a_group(nodes: Nodes):
             ("two machines share a zone", "critical_zone",
              told([*primary, replicas[0]], "CONFIG SET availability-zone", "a", ""),
              told(replicas[1:], "CONFIG SET availability-zone", "b", ""))])
+        with told(primary, "ACL SETUSER default", ">other", "<other"):
+            shop.expect("only the primary has a password",
+                        "password_differs users_differ critical_machine")
+        shop.expect("the passwords are the same again", "")
         shop.call(primary[0], "REPLCONF", "BACKUP", 600, 90000, 600)
         shop.expect("the backups have stopped", "backups_behind")
 

@@ -1,5 +1,6 @@
 """./dev docs: the pages of docs/, and tables of the client library and the proxy, that are written
-from the command tables."""
+from the tables of commands, settings and findings."""
+import re
 import subprocess
 
 from . import builds
@@ -8,6 +9,7 @@ from .common import BUILD, ROOT, DevError, say
 RENDERER = "banyan-render-docs"
 PRESET = "checked"  # of the check, since the tests need that build anyway
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
+         "findings": ROOT / "docs/operation/findings.md",
          "client": ROOT / "src/client/facts/command_table.inc",
          "proxy": ROOT / "src/users/catalog/command_table.inc"}
 
@@ -20,6 +22,9 @@ def render(preset: str) -> dict[str, str]:
         if done.returncode != 0:
             raise DevError(f"{RENDERER} {name} failed: {done.stderr.strip()}")
         texts[name] = done.stdout
+    # That page is written by hand, except for its table.
+    texts["findings"] = re.sub(r"(?m)^\| Code \|.*\n(?:\|.*\n)*", lambda _: texts["findings"],
+                               PAGES["findings"].read_text())
     return texts
 
 

@@ -1,5 +1,5 @@
-// banyan-render-docs: prints what is made of the tables of commands and settings: pages of docs/,
-// man pages, and the tables of the client library and the proxy.
+// banyan-render-docs: prints what is made of the tables of commands, settings and findings: pages
+// of docs/, man pages, and the tables of the client library and the proxy.
 #include <cstdio>
 #include <string_view>
 #include <vector>
@@ -11,6 +11,7 @@
 #include "dispatch/families.h"
 #include "man_page.h"
 #include "node/families.h"
+#include "operations/codes.h"
 #include "proxy_table.h"
 
 namespace {
@@ -39,6 +40,7 @@ std::string page_named(std::string_view name) {
   if (name == "commands") return all_commands();
   if (name == "client") return render_client_table(commands::Registry(with_sentinel()));
   if (name == "proxy") return render_proxy_table(commands::Registry(all_families()));
+  if (name == "findings") return operations::render_codes_md();
   if (name == "settings") return config::render_settings_md();
   if (name == "man-settings")
     return to_man_page(config::render_settings_md(),
@@ -66,7 +68,8 @@ int main(int argc, char** argv) {
   const std::string text = page_named(argc == 2 ? argv[1] : "");
   if (text.empty()) {
     std::fputs(
-        "usage: banyan-render-docs commands|settings|client|proxy|man-commands|man-settings\n",
+        "usage: banyan-render-docs "
+        "commands|settings|findings|client|proxy|man-commands|man-settings\n",
         stderr);
     return 1;
   }

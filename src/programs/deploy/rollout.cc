@@ -63,8 +63,10 @@ Findings findings_of(const View& view, const std::vector<Companion>& companions)
 // A description may ask for a single proxy or a single copy. A node that was not seen is a guest,
 // because the plan names each member that does not answer.
 bool is_no_difference(const operations::Finding& finding) {
-  return finding.code.starts_with("critical_") || finding.code == "no_successor" ||
-         finding.code == "node_unseen";
+  using enum operations::Code;
+  return std::ranges::count(std::array{critical_machine, critical_zone, no_successor, node_unseen,
+                                       certificate_expiring},
+                            finding.code) > 0;
 }
 
 void warn(const std::vector<std::string>& warnings, const Findings& findings) {

@@ -32,13 +32,14 @@ Bytes status_of(const operations::Finding* fault) {
 
 // The condition holds unless there is, or may be, an outage, or a finding has one of these codes.
 // Writes that are refused do not keep the backups from running.
-Condition condition_of(const Report& report, Bytes type, std::initializer_list<Bytes> codes) {
+Condition condition_of(const Report& report, Bytes type,
+                       std::initializer_list<operations::Code> codes) {
   if (!report.verdict || report.verdict->is_searching) return {type, "Unknown", "NotObserved", ""};
   const operations::Finding* fault = report.verdict->find(codes);
   for (const operations::Finding& each : report.verdict->findings)
     if (fault == nullptr &&
-        (each.level == operations::Level::bad || each.code == "primary_unseen") &&
-        (type != "BackedUp" || each.code != "writes_refused"))
+        (each.level == operations::Level::bad || each.code == operations::Code::primary_unseen) &&
+        (type != "BackedUp" || each.code != operations::Code::writes_refused))
       fault = &each;
   if (fault == nullptr) return {type, "True", "Observed", ""};
   const bool is_outage = type == "Available" && fault->level == operations::Level::bad;
@@ -69,7 +70,8 @@ Condition health_condition_of(const Report& report) {
 Condition backup_condition_of(const Report& report) {
   if (report.has_new_destination)
     return {"BackedUp", "False", "Observed", "The new destination has no verified backup yet."};
-  Condition condition = condition_of(report, "BackedUp", {"backups_missing", "backups_behind"});
+  Condition condition = condition_of(
+      report, "BackedUp", {operations::Code::backups_missing, operations::Code::backups_behind});
   if (condition.status != "True" || report.last_backup) return condition;
   return {"BackedUp", "False", "Observed", "The first backup has not been verified yet."};
 }
@@ -89,7 +91,7 @@ std::vector<Condition> conditions_of(const Report& report) {
   std::vector<Condition> all = {
       {"Ready", report.kind == StepKind::done ? "True" : "False", reason_of(report), report.text}};
   all.push_back(condition_of(report, "Available", {}));
-  all.push_back(condition_of(report, "Redundant", {"critical_machine"}));
+  all.push_back(condition_of(report, "Redundant", {operations::Code::critical_machine}));
   if (report.has_backups) all.push_back(backup_condition_of(report));
   all.push_back(health_condition_of(report));
   if (report.is_hibernated)
@@ -160,8 +162,8 @@ void Report::observe(const deploy::View& view, bool awaits_restore, UnixMs now) 
       !backup_destination.empty() && backup_destination != destination_of(view.description);
   operations::Companions companions = {.has_backups = has_backups};
   if (awaits_restore)
-    companions.findings = {
-        {operations::Level::bad, "not_restored", "", "The backup has not been restored yet."}};
+    companions.findings = {{operations::Level::bad, operations::Code::not_restored, "",
+                            "The backup has not been restored yet."}};
   verdict = operations::judge(deploy::survey_of(view), companions);
   std::vector<Bytes> names;
   std::set<Bytes> versions;

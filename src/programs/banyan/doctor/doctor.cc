@@ -36,7 +36,7 @@ class Examination {
         words_(words),
         machine_(inspect_machine(env.files())) {}
 
-  void examine(const Target& target);
+  void examine(const Target& target, bool is_turned_off);
   // The services are named before the servers are examined, because they may explain findings.
   void expect(const Service& service) {
     if (!service.is_running && service.kind == "backup") known_.push_back(service.failure());
@@ -129,19 +129,23 @@ void Examination::report_failure(const Target& target, const Error& why) {
     return report_unreachable(target, why);
   const operations::Survey survey = survey_around(loop_, target.access, {});
   std::vector<Finding> findings = operations::judge(survey).findings;
-  std::erase_if(findings, [](const Finding& its) { return its.code == "no_servers"; });
+  std::erase_if(findings,
+                [](const Finding& its) { return its.code == operations::Code::no_servers; });
   const bool is_explained = std::ranges::any_of(
       survey.nodes(), [](const auto& its) { return its.second.turns_clients_away(); });
   if (!is_explained && !is_refusal) return report_unreachable(target, why);
-  if (!is_explained) findings.push_back({Level::warn, "node_refuses", "", std::string(why.text())});
+  if (!is_explained)
+    findings.push_back({Level::warn, operations::Code::node_refuses, "", std::string(why.text())});
   report_findings(findings);
 }
 
-void Examination::examine(const Target& target) {
-  const bool waits_for_use =  // a Sentinel that has no primary configured yet
-      !target.loaded.config_file.empty() && target.loaded.sentinel &&
-      target.loaded.settings.sentinel.empty();
-  const Result<> prepared = prepare_tls(env_, target);
+// A Sentinel that has no primary configured yet is not expected to run either.
+void Examination::examine(const Target& target, bool is_turned_off) {
+  const bool waits_for_use =
+      is_turned_off || (!target.loaded.config_file.empty() && target.loaded.sentinel &&
+                        target.loaded.settings.sentinel.empty());
+  const bool is_url_with_tls = target.access.is_encrypted && target.loaded.config_file.empty();
+  const Result<> prepared = is_url_with_tls ? set_client_tls_({}) : prepare_tls(env_, target);
   RemoteServer server(loop_, target.access);
   const Result<Fields> info =
       prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
@@ -212,6 +216,7 @@ void Examination::examine_proxy(RemoteServer& proxy, const std::string& own_url)
     examine_deployment(survey, {.findings = found.failures_in(survey)});
   }
   report_findings(found.findings);
+  report_findings(found.warnings);
 }
 
 void Examination::examine(const Service& service) {
@@ -256,18 +261,19 @@ options::Program declare_doctor(Arguments& into) {
           "correct it.\n"
           "The exit status is 0 if nothing that could be examined is wrong, 1 if something is "
           "wrong, and 2 if the arguments are invalid.",
-      .table = {{.title = "Arguments",
-                 .options = {
-                     {.more = "SERVER",
-                      .help = "A server, Sentinel or proxy, written as HOST:PORT or HOST PORT, or "
-                              "the FILE.conf of any service. "
-                              "The default is all services that have a file in /etc/banyan. The "
-                              "environment variable REDISCLI_AUTH supplies the password of servers "
-                              "that are named by their address.",
-                      .set = options::append(into.servers),
-                      .takes_rest = true},
-                     options::help_option(options::assign(into.wants_help, true)),
-                 }}}};
+      .table = {
+          {.title = "Arguments",
+           .options = {
+               {.more = "SERVER",
+                .help = "A server, Sentinel or proxy, written as HOST:PORT, HOST PORT or a URL, or "
+                        "the FILE.conf of any service. "
+                        "The default is all services that have a file in /etc/banyan. The "
+                        "environment variable REDISCLI_AUTH supplies the password of servers "
+                        "that are named by their address.",
+                .set = options::append(into.servers),
+                .takes_rest = true},
+               options::help_option(options::assign(into.wants_help, true)),
+           }}}};
 }
 
 }  // namespace
@@ -294,6 +300,9 @@ int run_doctor(Env& env, SetClientTls set_client_tls, std::span<const std::strin
   for (const std::string& word : wanted)
     if (is_file_of_service(word) && (are_named || is_in_use(env.files(), word)))
       services.push_back(inspect_service(env.files(), word));
+  // The package's own server counts as turned off only if the machine has something else to run.
+  const auto is_used = [&](const std::string& file) { return is_in_use(env.files(), file); };
+  const bool has_chosen = !are_named && std::ranges::any_of(wanted, is_used);
   std::erase_if(wanted, is_file_of_service);
   if (wanted.empty() && services.empty()) wanted = {"127.0.0.1:6379"};
   Examination examination(env, std::move(set_client_tls), env.start_worker("connections"), words);
@@ -306,7 +315,7 @@ int run_doctor(Env& env, SetClientTls set_client_tls, std::span<const std::strin
       is_misused = true;
       continue;
     }
-    examination.examine(*target);
+    examination.examine(*target, has_chosen && !is_used(word));
   }
   for (const Service& service : services) examination.examine(service);
   examination.examine_machine();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/url.h"
+#include "operations/judge.h"
 #include "programs/banyan/doctor/surroundings.h"
 #include "programs/banyan/doctor/target.h"
 #include "resp/info_text.h"
@@ -72,11 +73,16 @@ ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::
   ProxyReport report;
   const std::string name = proxy.name();
   const Fields info = proxy.info().value_or(Fields());
+  CertificateTimes left;
+  for (const char* const role : {"server", "ca"})
+    if (!field(info, certificate_field(role)).empty())
+      left[role] = number(info, certificate_field(role));
+  report.warnings = operations::judge_certificates_of_proxy(name, left);
   if (const Result<resp::Value> tried = proxy.ask({"DBSIZE"}); !tried) {
     const bool is_unknown = operations::concerns_login(tried.error().text());
     report.findings.push_back(
         {is_unknown ? Level::unknown : Level::bad,
-         "proxy_failing",
+         operations::Code::proxy_failing,
          name,
          fmt::format(fmt::runtime(is_unknown ? "The proxy {} refuses the login from here."
                                              : "Requests through the proxy {} fail."),
@@ -84,7 +90,8 @@ ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::
          fmt::format("The error is: {}{}", tried.error().text(),
                      tried.error().text().ends_with('.') ? "" : "."),
          {is_unknown ? "Put a password into REDISCLI_AUTH."
-                     : "Its log names the server that it cannot use, and why."}});
+                     : "Start the servers that the error names, or correct the URL that the proxy "
+                       "has for them."}});
   }
   client::Deployment logins;
   logins.login.user = proxy.access().user;
@@ -103,7 +110,7 @@ ProxyReport ask_proxy(Loop& loop, Files& files, RemoteServer& proxy, const std::
   if (report.deployments.empty() && report.findings.empty())
     report.findings.push_back(
         {Level::unknown,
-         "question_refused",
+         operations::Code::question_refused,
          name,
          fmt::format("The proxy {} does not tell which servers it has.", name),
          "",

@@ -13,6 +13,7 @@ namespace banyan::doctor {
 struct ProxyReport {
   std::vector<client::Deployment> deployments = {};  // one for each group, or the cluster
   std::vector<operations::Finding> findings = {};
+  std::vector<operations::Finding> warnings = {};  // which its servers cannot have caused
 
   // The findings, marked as possible consequences of what is wrong with these servers.
   std::vector<operations::Finding> failures_in(const operations::Survey& survey) const;

@@ -65,7 +65,7 @@ operations::Finding Service::failure() const {
   if (!is_unit) remedy.lines = {fmt::format("banyan {} {}", kind, file)};
   const bool is_backup = kind == "backup";
   return {operations::Level::warn,
-          is_backup ? "backup_down" : "service_down",
+          is_backup ? operations::Code::backup_down : operations::Code::service_down,
           unit,
           fmt::format("The service {} does not run{}.", unit,
                       is_backup ? ", so no backups are taken" : ""),
@@ -82,11 +82,11 @@ bool is_file_of_service(const std::string& path) {
 bool is_in_use(Files& files, const std::string& path) {
   const Bytes stem = stem_of(path);
   return stem.contains('@') ||
-         files.exists(
-             fmt::format("/etc/systemd/system/multi-user.target.wants/banyan-{}.service", stem)) ||
+         files.exists(fmt::format("/etc/systemd/system/multi-user.target.wants/{}{}.service",
+                                  stem == "banyan" ? "" : "banyan-", stem)) ||
          read_whole_file(files, path).value_or("") !=
              read_whole_file(files, fmt::format("/usr/share/banyan/{}.conf", stem)).value_or("") ||
-         inspect_service(files, path).is_running;
+         (is_file_of_service(path) && inspect_service(files, path).is_running);
 }
 
 Service inspect_service(Files& files, const std::string& path) {

@@ -5,6 +5,7 @@
 #include "base/host_port.h"
 #include "base/password_file.h"
 #include "base/tls_options.h"
+#include "client/url.h"
 
 namespace banyan::doctor {
 
@@ -70,10 +71,23 @@ Result<Target> target_of(Files& files, const std::string& word) {
     target.access.address.path = word;
     return target;
   }
+  if (word.contains("://")) {
+    TRY(client::Deployment servers, client::parse_url(word));
+    TRY_DO(client::read_password_files(files, servers));
+    const client::Origin& origin = servers.origins.front();
+    const client::Login& login =
+        origin.sentinel_group.empty() ? servers.login : servers.sentinel_login;
+    target.access.address = origin.servers.front();
+    target.access.is_encrypted = login.is_encrypted;
+    target.access.user = login.user;
+    if (!login.password.empty()) target.access.password = login.password;
+    return target;
+  }
   const auto parts = split_host_port(word, "127.0.0.1");
   if (!parts || !parts->is_plain_port)
-    return fail("'" + word +
-                "' is not a valid server: expected HOST:PORT, PORT, or a file that ends in .conf");
+    return fail(
+        "'" + word +
+        "' is not a valid server: expected HOST:PORT, PORT, a URL, or a file that ends in .conf");
   target.access.address = {
       .host = std::string(parts->bare_host()), .port = parts->port, .path = {}};
   return target;

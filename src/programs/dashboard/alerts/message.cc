@@ -46,7 +46,7 @@ void write_alert_incident(json::Writer& out, const Incident& incident) {
   std::vector<std::string> consequences;
   for (const Finding& finding : std::span(incident.findings).subspan(1))
     consequences.push_back(finding.sentences());
-  out.object({{"code", cause.code},
+  out.object({{"code", code_name(cause.code)},
               {"subject", cause.subject},
               {"cause", cause.sentences()},
               {"remedy", cause.remedy.text()},

@@ -178,7 +178,7 @@ void Board::set_own_problem(const std::string& topic, std::string text) {
 Board::Summary Board::summarize(UnixMs now) {
   std::vector<Finding> findings = verdict_.findings;
   for (const auto& [topic, text] : own_problems_)
-    findings.push_back({Level::warn, "dashboard", "", text});
+    findings.push_back({Level::warn, Code::dashboard, "", text});
   std::ranges::stable_sort(findings, std::ranges::greater(), &Finding::level);
   std::map<std::string, UnixMs> problems;
   for (const Finding& each : findings) {
@@ -189,7 +189,7 @@ Board::Summary Board::summarize(UnixMs now) {
   const auto write_problem = [this](json::Writer& out, const Finding& each) {
     out.object({{"level", name_of(each.level)},
                 {"unknown", each.level == Level::unknown},
-                {"code", each.code},
+                {"code", code_name(each.code)},
                 {"subject", each.subject},
                 {"text", each.text},
                 {"evidence", each.evidence},

@@ -4,6 +4,7 @@
 
 #include "json/writer.h"
 #include "operations/answers.h"
+#include "operations/surveyor.h"
 #include "resp/info_text.h"
 
 namespace banyan::dashboard {
@@ -46,6 +47,10 @@ void Proxies::look() {
   for (const auto& [name, record] : store_.records())
     if (name.starts_with(prefix)) known.insert(name.substr(prefix.size()));
   std::erase_if(proxies_, [&](const auto& entry) { return !known.contains(entry.first); });
+  if (loop_.now() >= reconnection_due_) {
+    caller_.close_idle();
+    reconnection_due_ = loop_.now() + Surveyor::kTrialInterval;
+  }
   for (const std::string& address : known) {
     Proxy& proxy = proxies_[address];
     proxy.view.address = address;
@@ -89,6 +94,7 @@ void Proxies::on_info(Proxy& proxy, const ProxyReplies& replies) {
   }
   const std::string& info = replies->front().text;
   const Facts facts = read_info(info);
+  view.certificates = facts.certificates;
   view.state =
       resp::info_field(info, "proxy_draining") == "1" ? ProxyState::draining : ProxyState::up;
   view.clients = std::max<std::int64_t>(facts.clients, 1) - 1;  // without this dashboard

@@ -4,7 +4,8 @@
 // How it works  A proxy is known if the settings name it or if the record "proxies/HOST:PORT"
 //               exists, whatever its contents. Each is sent PING every kInterval, and then INFO.
 //               Twemproxy closes the connection at INFO, so a proxy that fails it is asked again
-//               only after kInfoPause.
+//               only after kInfoPause. The connections are renewed regularly, because an open one
+//               does not show that a client could connect.
 // Invariants    A proxy counts as running if it has answered the last PING, even with an error. The
 //               draining state is kept by the proxy itself, so it ends when the proxy restarts.
 // Threads       The event loop's thread.
@@ -58,6 +59,7 @@ class Proxies {
   const std::vector<std::string> given_;
   Caller caller_;
   std::map<std::string, Proxy> proxies_;  // by address
+  Instant reconnection_due_{};
   TimerId timer_ = TimerId::none;
 };
 
