@@ -7,7 +7,7 @@ from pathlib import Path
 
 KINDS = {f"{check}/{word}" for check, words in {
     "safety": "lost repeated half copies-differ relay-differs backup-differs home stranger order "
-              "two-primaries crash",
+              "two-primaries crash search state",
     "recovery": "start no-failover needless-failover unserved not-whole operation error "
                 "redirection script",
     "honesty": "health doctor dashboard verdict incident alert false-alarm stale-read",

@@ -39,6 +39,13 @@ def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
         max(map(log.rfind, (b"Finished with success", b"Successful partial", b"is starting")))
 
 
+def mirrors_emptied_primary(group: Group, replication: dict[str, str]) -> bool:
+    """A replica in sync has all that its group has. The check of safety judges the loss."""
+    return replication.get("master_link_status") == "up" and any(
+        each.is_up and each.leads() and not each.call("EXISTS", f"fixed:{{{group.resident_tag}}}")
+        for each in group.servers)
+
+
 def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | None:
     """Whether it leads, and SERVES or what it does instead. None: the probe says nothing."""
     try:
@@ -58,7 +65,7 @@ def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | N
         # has had nothing of its primary's stream, and is not linked, lacks the data nevertheless.
         is_new = keys == 0 and replication.get("slave_repl_offset") == "0" and \
             replication.get("master_link_status") == "down"
-        if not value and (has_stock or is_new):
+        if not value and (has_stock or is_new) and not mirrors_emptied_primary(group, replication):
             return False, EMPTY
         # Once a full copy has begun, the manual calls it ready only if it has been in step with
         # this primary before, which the probe cannot tell.

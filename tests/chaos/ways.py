@@ -9,6 +9,7 @@ from lib.registers import use_register
 from lib.resp import ReplyError
 
 from . import clients, setups
+from .caching import CachingClient
 from .clients import Client
 from .configuration import MAX_LAG_MS
 from .data import LARGE_VALUE
@@ -249,6 +250,8 @@ WAYS = Table("way in", [
         clients=(RegisterClient,) * 3),
     Way("searches", needs=("commands", "banyan-only"), excludes="library pinned-proxy",
         clients=(Searcher,)),
+    Way("client-cache", needs=("commands", "banyan-only", "one-site", "no-relay",
+                               "proxy repeating-proxy"), clients=(CachingClient,)),
     Way("stock-clients", needs=("servers", "plain-text", "no-passwords", "direct", "commands"),
         excludes=setups.MEMORY_LIMITS, clients=(StockClients,), weight=0.5),
 ], most=3)
