@@ -210,8 +210,10 @@ TEST_F(JudgeOfGroup, a_replica_needs_the_users_of_its_primary) {
   for (const char* rules :
        {"user app on #1 ~* +@all", "user app on #1 #2 ~* &* +@all", "user app on nopass ~* +@all"})
     EXPECT_EQ(with(rules), kAnyMachine) << rules;
-  for (const char* rules : {"", "user app off #1 ~* +@all", "user app on #2 ~* +@all",
-                            "user app on #1 ~* +@read", "user app on #1 ~* +@all -set"}) {
+  EXPECT_TRUE(with("user app on #2 ~* +@all").ends_with("and 10.0.0.1 must not fail."));
+  EXPECT_EQ(all.codes(), "critical_machine password_differs users_differ");
+  for (const char* rules : {"", "user app off #1 ~* +@all", "user app on #1 ~* +@read",
+                            "user app on #1 ~* +@all -set"}) {
     EXPECT_EQ(with(rules), kNotTheFirst) << rules;
     EXPECT_EQ(all.codes(), "critical_machine users_differ");
   }

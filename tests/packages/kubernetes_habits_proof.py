@@ -113,6 +113,31 @@ def test_the_data_outlast_a_deleted_claim_and_resources_of_another_kind(nodes: N
             assert client.call("GET", "kept") == b"1"
 
 
+@proof(limit_s=600)
+def test_old_volumes_get_less_memory_only_if_their_data_fit(nodes: Nodes):
+    def create(limit: str) -> Banyan:
+        return Banyan(kubernetes, "shop").create(copies=1, resources={"limits": {"memory": limit}})
+
+    def limit_of(banyan: Banyan) -> str:
+        pod, = banyan.pods("server").values()
+        return pod["spec"]["containers"][0]["resources"]["limits"]["memory"]
+    with started(nodes) as kubernetes:
+        install_operator(kubernetes, PACKAGES)
+        shop = create("512Mi").wait_ready()
+        with shop.connect(shop.address(), shop.password()) as client:
+            client.pipeline([("SETRANGE", f"k{number}", 1_000_000, "x") for number in range(100)])
+        kubernetes.kubectl("delete banyan shop --cascade=foreground")
+        shop = create("80Mi")
+        shop.wait(lambda: shop.condition("Available").get("status") == "True", "it serves")
+        wait_blocked(shop, "allowEviction")
+        assert limit_of(shop) == "512Mi"
+        kubernetes.kubectl("delete banyan shop --cascade=foreground")
+        shop = create("400Mi").wait_ready()
+        assert limit_of(shop) == "400Mi"
+        with shop.connect(shop.address(), shop.password()) as client:
+            assert client.call("DBSIZE") == 100
+
+
 def check_schema(kubernetes: Kubernetes):
     for spec, words in (
             ({"memory": "lots"}, "spec.memory"), ({"memory": 5}, "spec.memory"),

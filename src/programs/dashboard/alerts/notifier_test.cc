@@ -148,6 +148,7 @@ TEST_F(DashboardAlerts, the_phases_of_a_short_failover_are_not_told_one_by_one) 
 
 TEST_F(DashboardAlerts, a_planned_handover_is_no_incident) {
   all.replica(kFirst, kSecond);
+  all.replica(kSecond, kFirst);  // it has not been promoted yet
   EXPECT_EQ(pass(2), Texts());
   EXPECT_EQ(all.board().verdict().level, Level::bad);
   lead("10.0.0.2");
