@@ -129,6 +129,22 @@ def test_a_slow_reader_gets_the_replies_to_all_writes_that_ran(nodes: Nodes):
     assert server.call("GET", "n") == b"2"
 
 
+def test_a_predecessor_delivers_its_replies_when_the_successor_is_stopped(nodes: Nodes):
+    server = nodes.banyan()
+    server.call("SET", "page", "x" * 20_000_000)
+    proxy = start_proxy(nodes, url_of(server), "--drain", "600000")
+    slow = proxy.client(timeout_s=30)
+    slow.send_raw(encode("GET", "page") + encode("INCR", "n"))
+    wait_until(lambda: server.call("GET", "n") == b"1", "the write has run")
+    successor = replace(proxy)
+    os.kill(successor, signal.SIGTERM)
+    wait_until(lambda: not os.path.exists(f"/proc/{successor}/exe"), "the successor has exited")
+    os.kill(proxy.pid, signal.SIGTERM)  # as a service manager does
+    assert [len(slow.answer()), slow.answer()] == [20_000_000, 1]
+    assert slow.is_closed_by_peer(30)
+    proxy.process.wait(30)
+
+
 def test_the_end_waits_for_a_transaction_and_takes_a_blocking_command_back(nodes: Nodes):
     server = nodes.banyan()
     proxy = start_proxy(nodes, url_of(server), "--drain", "600000")

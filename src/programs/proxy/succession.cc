@@ -179,12 +179,25 @@ void Succession::hand_over() {
       });
 }
 
-// A second signal ends the wait. The last quarter of the time is kept for the requests of the
-// clients that have not left by themselves.
+// A second signal ends the wait.
 void Succession::end(Duration drain) {
-  if (drain == 0us || has_successor_ || std::exchange(is_ending_, true)) return env_.stop(0);
+  if (std::exchange(is_signalled_, true)) return env_.stop(0);
+  wind_up(drain, 0);
+}
+
+// The clients that have not moved yet may still be owed replies.
+void Succession::on_successor_gone() { wind_up(proxy_.main_worker().common().operation.drain, 1); }
+
+// The last quarter of the time is kept for the requests of the clients that have not left by
+// themselves.
+void Succession::wind_up(Duration drain, int status) {
+  if (std::exchange(is_ending_, true)) return;
+  status_ = status;
+  if (drain == 0us) return env_.stop(status_);
   end_link();
-  env_.main_loop().call_after(drain, [this] { env_.stop(0); });
+  leaving_.clear();
+  if (has_successor_) proxy_.keep_clients();
+  env_.main_loop().call_after(drain, [this] { env_.stop(status_); });
   const Instant deadline = env_.main_loop().now() + drain * 3 / 4;
   begin_drain(proxy_.main_worker(), deadline, [this, deadline] { close_clients_by(deadline); });
 }
@@ -194,7 +207,7 @@ void Succession::close_clients_by(Instant deadline) {
   wait_for_clients(deadline, [this] {
     proxy_.stop_listening();
     close_all_clients(proxy_.main_worker(),
-                      [this] { wait_for_clients(Instant::max(), [this] { env_.stop(0); }); });
+                      [this] { wait_for_clients(Instant::max(), [this] { env_.stop(status_); }); });
   });
 }
 
@@ -207,6 +220,7 @@ void Succession::wait_for_clients(Instant deadline, const std::function<void()>&
 }
 
 void Succession::stay_with_encrypted() {
+  if (is_ending_) return;
   end_link();  // the successor can now be replaced itself
   leaving_.clear();
   proxy_.end_hand_over();
@@ -220,11 +234,11 @@ void Succession::send_messages() {
         link_->send(outgoing.text, outgoing.stream ? outgoing.stream->descriptor() : -1);
     if (status == Status::again) return watch(EPOLLIN | EPOLLOUT);
     if (status == Status::ended && !has_successor_) break;  // on_ready() will notice this too
-    if (status == Status::ended) return env_.stop(1);
+    if (status == Status::ended) return on_successor_gone();
     leaving_.pop_front();
   }
   if (link_) watch(EPOLLIN);
-  if (has_left_) env_.stop(0);
+  if (has_left_) env_.stop(status_);
 }
 
 void Succession::on_ready(std::uint32_t events) {
@@ -238,7 +252,7 @@ void Succession::on_ready(std::uint32_t events) {
   if (status == Status::ok && message.text[0] == kServes) return hand_over();
   if (status != Status::ended) return;
   // The successor has died with the sockets and clients that it had.
-  if (has_successor_) return env_.stop(1);
+  if (has_successor_) return on_successor_gone();
   log_("the successor did not start; this process continues to serve");
   successor_ = 0;
   leaving_.clear();

@@ -62,6 +62,8 @@ class Succession final : private net::Source {
   void pack_new_scripts();
   void pack(Bytes text, std::unique_ptr<Stream> stream);
   void send_messages();
+  void on_successor_gone();
+  void wind_up(Duration drain, int status);
   void close_clients_by(Instant deadline);
   void wait_for_clients(Instant deadline, const std::function<void()>& then);
   void stay_with_encrypted();
@@ -75,10 +77,12 @@ class Succession final : private net::Source {
   Link link_;
   net::SourceId id_ = net::SourceId::none;
   std::uint32_t watched_ = 0;
-  std::int64_t successor_ = 0;       // the process id of the successor
-  bool has_successor_ = false;       // the successor has begun to serve
-  bool has_left_ = false;            // the last client has left
-  bool is_ending_ = false;           // end() has been called
+  std::int64_t successor_ = 0;  // the process id of the successor
+  bool has_successor_ = false;  // the successor has begun to serve
+  bool has_left_ = false;       // the last client has left
+  bool is_ending_ = false;      // end() has been called
+  bool is_signalled_ = false;
+  int status_ = 0;                   // with which the process exits
   bool is_replacement_due_ = false;  // SIGUSR1 came while the predecessor still had clients
   std::deque<OutgoingMessage> leaving_;
   std::uint64_t scripts_packed_ = 0;  // see Scripts::since()

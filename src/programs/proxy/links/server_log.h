@@ -22,7 +22,8 @@ namespace banyan::proxy {
 
 inline constexpr Bytes kKnowsOnlyUrl =
     "the proxy knows only the Sentinels or nodes in its URL, and cannot serve if they fail; it "
-    "learns the others when one of them answers it, for which the URL may need a login";
+    "learns the others when one of them answers it, which may take a login in the URL or "
+    "--sentinel-password";
 
 class ServerLog {
  public:

@@ -85,18 +85,27 @@ void Worker::hand_over(const Leaving& leaving) {
   loop().call_after(kPollInterval, [this, leaving] { hand_over(leaving); });
 }
 
+void Proxy::keep_clients() {
+  for (const auto& worker : workers_)
+    worker->loop().post([&worker = *worker] { worker.keep_clients(); });
+}
+
+void Worker::keep_clients() {
+  keeps_clients_ = true;
+  for (const auto& pool : pools_) pool->hold_up(false);
+}
+
 void Proxy::end_hand_over() {
   for (const auto& worker : workers_)
     worker->loop().post([&worker = *worker] { worker.end_hand_over(); });
 }
 
 void Worker::end_hand_over() {
-  keeps_clients_ = true;
+  keep_clients();
   for (const auto& session : sessions_)
     if (Client& client = session->client();
         client.connection().is_open() && !client.connection().stream().is_encrypted())
       client.close();
-  for (const auto& pool : pools_) pool->hold_up(false);
 }
 
 void Worker::resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint64_t id,

@@ -42,6 +42,8 @@ class Proxy {
   // Each client leaves when it has no request in progress. `on_end` runs after the last has left.
   using OnLeaving = std::function<void(std::string state, std::unique_ptr<Stream> stream)>;
   void hand_over(OnLeaving on_leaving, Task on_end);
+  // No further client leaves.
+  void keep_clients();
   // Of the clients that could not leave, those that use TLS stay, and the others are disconnected.
   void end_hand_over();
   void resume(Bytes state, std::unique_ptr<Stream> stream);

@@ -182,10 +182,10 @@ void resume_from_predecessor(Client& client, Bytes state) {
     client.subscriptions().add({way, std::string(word.substr(1))}, true);
   }
   if (additions.state && *additions.state != state_of(client)) return client.dismiss();
-  // An earlier version has only guessed whether a SELECT belonged to the handshake.
+  // An earlier version does not tell what belonged to the handshake, so only the protocol counts.
   if (client.notice.wish != NoticeWish::no_notice)
     client.notice.handshake = additions.handshake.value_or(
-        client.login().has_selected() ? "" : describe_handshake(client));
+        state_of(client).size() == 1 ? describe_handshake(client) : "");
   if (!client.input().held().empty()) client.connection().schedule();
 }
 

@@ -41,6 +41,7 @@ class Worker final : private WorkerContents {
     std::function<void()> end;  // called after the last client has left
   };
   void hand_over(const Leaving& leaving);
+  void keep_clients();
   void end_hand_over();
   void resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint64_t id, Bytes state);
 
