@@ -5,12 +5,24 @@
 #include "programs/operator/held_changes.h"
 #include "programs/operator/parts.h"
 #include "programs/operator/pod_size.h"
+#include "programs/operator/pods.h"
 #include "programs/operator/secrets.h"
 
 namespace banyan::kubernetes {
 namespace {
 
 constexpr Duration kAfterStep = 200ms, kWhileWaiting = 500ms, kAtRest = 2s;
+
+// Whether the sets of all servers already make their pods as the scene describes them.
+bool is_under_way(const Scene& scene) {
+  return std::ranges::all_of(scene.sets, [&](const Set& set) {
+    const Object* const present = scene.inventory.find(kStatefulSet, scene.resource.name_of(set));
+    return set.is_of_sentinels ||
+           (present != nullptr &&
+            at(*present, "spec.template.metadata.annotations", kDigestAnnotation).text ==
+                member_pod(scene.resource, set).digest);
+  });
+}
 
 class Pass {
  public:
@@ -114,7 +126,11 @@ class Pass {
     if (!spec) spec = spec_of_claims(scene);
     if (!spec) return {};
     const Result<Resource> accepted = read_resource(owner_, *spec, tools_.defaults);
-    NextStep refusal = accepted ? refuse_costs(scene.view, accepted->description) : NextStep();
+    // A change that has been admitted is not taken back because it has stopped the only server.
+    NextStep refusal = !accepted
+                           ? NextStep()
+                           : refuse_costs(scene.view, is_under_way(scene) ? scene.description
+                                                                          : accepted->description);
     Result<Resource> held =
         refusal ? read_resource(owner_, with_costly_keys_of(*spec, resource.spec), tools_.defaults)
                 : fail("");
