@@ -122,15 +122,11 @@ void judge_passwords(const Scene& scene, const Group& group, Findings& to) {
       "Passwords are not replicated. Either change it back on the primary, or set it on the "
       "replicas too, and in the masterauth of all servers and the auth-pass of the Sentinels if "
       "they log in with it."};
-  for (const std::string& address : nodes)
-    if (!names.empty() && address != group.primary && address != users_of(group))
-      std::ranges::move(copy_users(scene, group.primary, address, names).lines,
-                        std::back_inserter(remedy.lines));
   to.push_back(
       {Level::warn, Code::password_differs, group.primary,
        fmt::format("A password seems to have been changed only on the primary {}.", group.primary),
        !names.empty()
-           ? fmt::format("Its replicas do not accept that of {}.", fmt::join(names, " and "))
+           ? fmt::format("It has one for {} that its replicas lack.", fmt::join(names, " and "))
        : refusing == 0 ? "It refuses the login from here, which its replicas accept."
                        : "It accepts the login from here, which its replicas refuse.",
        std::move(remedy), std::move(nodes)});

@@ -48,6 +48,9 @@ struct Finding {
   std::string sentences() const { return evidence.empty() ? text : text + " " + evidence; }
 };
 
+// Stands for the proxies among the nodes of a finding about the loss of all of them.
+inline constexpr const char* kAllProxies = "proxies";
+
 struct Incident {
   Level level;                     // the worst of its findings
   std::vector<Finding> findings;   // the cause, and then its consequences

@@ -34,10 +34,12 @@ bool explains(const Ranked& earlier, const Ranked& later) {
          share_node(*earlier.finding, *later.finding);
 }
 
+// A machine that has the only proxy is critical for a reason of its own.
 bool is_alike(const Ranked& earlier, const Ranked& later) {
   const bool is_local =
       later.bearing() == Bearing::local_cause || later.bearing() == Bearing::local_effect;
   return earlier.is_cause && earlier.code() == later.code() &&
+         concerns(*earlier.finding, kAllProxies) == concerns(*later.finding, kAllProxies) &&
          (!is_local || share_node(*earlier.finding, *later.finding));
 }
 

@@ -140,6 +140,23 @@ TEST_F(Incidents, a_missing_right_is_one_incident_with_the_links_that_it_breaks)
   EXPECT_EQ(outline_of(all.verdict), "users_differ(link_failing critical_machine)");
 }
 
+TEST_F(Incidents, a_single_proxy_is_another_incident_than_a_setting_of_the_servers) {
+  all.proxies = {{"10.0.0.0:6390", ProxyView::State::up}};
+  change = [](const std::string&, Watch& its) { its.primary.quorum = 3; };
+  headline();
+  EXPECT_EQ(outline_of(all.verdict), "critical_machine() critical_machine()");
+}
+
+TEST_F(Incidents, a_second_primary_is_known_at_first_sight) {
+  all.watch(sentinels, server_on(1), {server_on(2)});
+  for (const int i : {1, 2}) all.primary(server_on(i));
+  all.headline();
+  const Finding* const rival = all.verdict.find({Code::two_primaries});
+  ASSERT_NE(rival, nullptr) << all.codes();
+  EXPECT_EQ(rival->remedy.lines.at(0), "redis-cli -h 10.0.0.2 -p 6379 REPLICAOF 10.0.0.1 6379");
+  EXPECT_EQ(all.verdict.find({Code::sentinel_disagrees}), nullptr);
+}
+
 // The shard of 10.0.0.1 has had a failover before anybody asked its former primary 10.0.0.9.
 struct IncidentsOfCluster : testing::Test {
   void SetUp() override {

@@ -138,13 +138,20 @@ Remedy advise(const Scene& scene, const std::string& address, std::string decisi
   return {std::move(decision), {scene.platform.log(address)}};
 }
 
-// Only the attempt to kill a script shows whether it has written.
+// Only the attempt to kill a script shows whether it has written. A busy server does not name its
+// replicas, and without a failover they would copy it as it returns.
 Remedy end_script(const Scene& scene, const std::string& address) {
-  const std::string cli = scene.platform.cli(address), restart = scene.platform.restart(address);
+  const std::string cli = scene.platform.cli(address);
+  const bool has_failover = scene.survey.kind() != Survey::Kind::servers;
+  const std::string restart = has_failover ? scene.platform.restart(address) : "";
+  const Bytes then = !restart.empty() ? ""
+                     : has_failover   ? " Start the server again afterwards."
+                                    : " If it has a replica and no Sentinel, promote that replica, "
+                                      "and start this server again only as its replica.";
   return {
       fmt::format("Wait for the script, or end it. If it has written, that takes a stop of the "
-                  "server, which loses the data that it has neither logged nor replicated.{}",
-                  restart.empty() ? " Start the server again afterwards." : ""),
+                  "server, which then has only the data in its files.{}",
+                  then),
       {fmt::format("if {0} {1} KILL 2>&1 | grep UNKILLABLE; then {0} SHUTDOWN NOSAVE NOW;{2} fi",
                    cli, scene.node(address).error.contains("FUNCTION KILL") ? "FUNCTION" : "SCRIPT",
                    restart.empty() ? "" : " " + restart + ";")}};
@@ -157,11 +164,15 @@ Remedy demote(const Scene& scene, const Group& group, const std::string& address
     return advise(
         scene, address,
         "It follows the primary when it hears of it, so mend its links to the other nodes.");
+  std::vector<Order> orders = {
+      {address, {"REPLICAOF", primary->host, std::to_string(primary->port)}}};
+  if (!scene.node(address).facts.config_file.empty() && !scene.platform.is_kubernetes())
+    orders.push_back({address, {"CONFIG", "REWRITE"}});
   Remedy remedy = scene.platform.send(
       fmt::format("If this lasts, decide whose data to keep. To keep those of {}, stop the clients "
                   "of {}, and demote it. Banyan saves the writes that only it has to a file.",
                   group.primary, address),
-      {{address, {"REPLICAOF", primary->host, std::to_string(primary->port)}}});
+      std::move(orders));
   remedy.loss = Destruction{1, "server whose data are replaced"};
   return remedy;
 }

@@ -1,5 +1,7 @@
 #include "operations/report.h"
 
+#include "resp/index_writes.h"
+
 namespace banyan::operations {
 
 std::vector<Watched> Watch::all() const {
@@ -23,8 +25,8 @@ void Report::take(const client::Words& question, const resp::Value& reply) {
       if (const Bytes kind = take_until(rest, ' '); kind == "user" || kind == "role")
         (kind == "user" ? users : roles).emplace(take_until(rest, ' '), line.text);
     }
-  } else if (command == "FT._LIST") {
-    has_indexes = !reply.items.empty();
+  } else if (command == "FT._CATALOG") {  // FT._LIST would ask the other shards
+    has_indexes = !reply.is_error() && reply.text.size() > Bytes(resp::kCatalogMark).size();
   } else if (command == "COMMAND") {
     lacking_commands.clear();
     for (std::size_t i = 0; i < reply.items.size() && i + 2 < question.size(); ++i)

@@ -35,7 +35,7 @@ struct Report {
   std::map<std::string, std::string, std::less<>> users = {};  // the lines of ACL LIST, by name
   std::map<std::string, std::string, std::less<>> roles = {};  // likewise
   std::vector<std::string> lacking_commands = {};  // of those that Sentinels need for a failover
-  bool has_indexes = false;
+  bool has_indexes = false;                        // or has had some
 
   // Replaces the part that the question is about. It ignores other questions.
   void take(const client::Words& question, const resp::Value& reply);

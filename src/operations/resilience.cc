@@ -331,6 +331,7 @@ Resilience judge_resilience(const Scene& scene, std::span<const ProxyView> views
   std::set<std::string> proxies, other_proxies;
   for (const ProxyView& proxy : views)
     (proxy.state == ProxyView::State::up ? proxies : other_proxies).insert(proxy.address);
+  other_proxies.insert(kAllProxies);
   const Cuts cuts = cuts_between_primaries(survey);
   const auto find_critical = [&](const Places& places, Code code, Bytes article) {
     std::vector<std::string> names;

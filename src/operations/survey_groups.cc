@@ -23,6 +23,12 @@ std::size_t Survey::group_of(Node& node, int depth) {
         node.label = label;
     }
   }
+  // A second primary that is seen for the first time belongs to the group of its Sentinels.
+  if (const auto named = named_primaries_.find(node.watched_as);
+      node.group == 0 && slot_count_ == 0 && named != named_primaries_.end() && depth < kChainMax)
+    if (const auto primary = nodes_.find(named->second);
+        primary != nodes_.end() && &primary->second != &node)
+      node.group = group_of(primary->second, depth + 1);
   if (node.group == 0 && is_in_listed_group(node))
     for (const auto& [address, other] : nodes_)
       if (other.label == node.label) node.group = std::max(node.group, other.group);

@@ -50,7 +50,7 @@ class Surveyor::Probe {
     if (trial_ || loop().now() < trial_due_) return;
     trial_.emplace(loop(), login());
     trial_->ask_within(
-        kReplyTimeout, to_, client::Questions().add({"PING"}),
+        kReplyTimeout, to_, client::Questions().add({"INFO", "cpu"}),
         [this](const Result<client::Replies>& replies) {
           std::string error = !replies ? without_address(replies.error())
                               : replies->front().text.contains(kNoRoomForClients)
@@ -112,7 +112,7 @@ class Surveyor::Probe {
                                survey().kind() == Survey::Kind::sentinels);
     inquiries.emplace_back();
     if (survey().kind() == Survey::Kind::cluster && node.facts.has_wrong_login)
-      inquiries.back() = {{{"FT._LIST"}}, 5s};
+      inquiries.back() = {{{"FT._CATALOG"}}, 5s};
     inquiries.push_back(node.is_sentinel ? Inquiry() : owner_.options_.extra);
     due_.resize(inquiries.size());
     client::Questions questions;

@@ -194,6 +194,16 @@ def test_the_doctor_does_not_judge_what_it_cannot_see(nodes: Nodes):
                if line.endswith("]"))
 
 
+def test_the_doctor_takes_all_parts_of_a_url(nodes: Nodes):
+    primary = nodes.banyan()
+    sentinel = start_sentinel(nodes, primary)
+    assert f"{primary.address}: Banyan" in banyan("doctor", f"redis://{primary.address}", status=None)
+    said = banyan("doctor", f"redis+sentinel://127.0.0.1:1,{sentinel.address}/g", status=1)
+    assert f"{primary.address} has no replica" in said, said
+    for url in (f"redis+sentinel://{sentinel.address}/typo", f"redis+cluster://{primary.address}"):
+        assert "[question_refused]" in banyan("doctor", url, status=1), url
+
+
 def test_the_doctor_examines_what_is_behind_a_proxy(nodes: Nodes):
     primary, replica = nodes.banyan(), nodes.banyan(replica_priority=0)
     replica.follow(primary)

@@ -42,6 +42,11 @@ class Examination {
     if (!service.is_running && service.kind == "backup") known_.push_back(service.failure());
   }
   void examine(const Service& service);
+  void examine(const std::string& url, const client::Deployment& servers) {
+    print(url + "\n");
+    if (servers.login.is_encrypted) (void)set_client_tls_({});
+    examine_deployment(survey_of(loop_, servers));
+  }
   void examine_machine() {
     report([&](Advices& to) { advise_on_machine(machine_, {}, to); });
   }
@@ -114,6 +119,8 @@ void Examination::report_unreachable(const Target& target, const Error& why) {
     remedy = fmt::format("systemctl restart {0}; journalctl -u {0}", target.service);
   if (why.text().find("NOAUTH") != Bytes::npos || why.text().find("WRONGPASS") != Bytes::npos)
     remedy = "REDISCLI_AUTH=... banyan doctor " + target.access.address.to_string();
+  if (why.text().contains("certificate"))
+    remedy = "# Renew the certificate, or make both sides trust the authority of the other.";
   const Bytes end = why.text().ends_with('.') ? "" : ".";
   report([&](Advices& to) {
     to.push_back({fmt::format("No answer from {}{}", why.text(), end), remedy});
@@ -231,6 +238,11 @@ void Examination::examine(const Service& service) {
     examine_deployment(survey_of(loop_, *source), {.has_backups = service.kind == "backup"});
 }
 
+bool names_several(const client::Deployment& servers) {
+  const client::Origin& origin = servers.origins.front();
+  return servers.is_cluster || !origin.sentinel_group.empty() || origin.servers.size() > 1;
+}
+
 // Joins the two words HOST PORT into HOST:PORT.
 void join_addresses(std::vector<std::string>& words) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
@@ -309,6 +321,11 @@ int run_doctor(Env& env, SetClientTls set_client_tls, std::span<const std::strin
   for (const Service& service : services) examination.expect(service);
   bool is_misused = false;  // the remaining servers are still examined
   for (const std::string& word : wanted) {
+    if (const Result<client::Deployment> servers = deployment_at(env.files(), word);
+        servers && word.contains("://") && names_several(*servers)) {
+      examination.examine(word, *servers);
+      continue;
+    }
     const Result<Target> target = target_of(env.files(), word);
     if (!target) {
       fmt::print(stderr, "{}\n", options::without_passwords(target.error().text(), words));

@@ -74,10 +74,8 @@ Result<Target> target_of(Files& files, const std::string& word) {
   if (word.contains("://")) {
     TRY(client::Deployment servers, client::parse_url(word));
     TRY_DO(client::read_password_files(files, servers));
-    const client::Origin& origin = servers.origins.front();
-    const client::Login& login =
-        origin.sentinel_group.empty() ? servers.login : servers.sentinel_login;
-    target.access.address = origin.servers.front();
+    const client::Login& login = servers.login;
+    target.access.address = servers.origins.front().servers.front();
     target.access.is_encrypted = login.is_encrypted;
     target.access.user = login.user;
     if (!login.password.empty()) target.access.password = login.password;
