@@ -54,6 +54,16 @@ def test_the_backups_of_a_cluster_keep_their_promises(nodes: Nodes):
                     "the-backup restore", "banyan-backup")
 
 
+def test_a_client_with_a_cache_keeps_its_state_through_the_proxy(nodes: Nodes):
+    holds(nodes, 1, "sentinel one-site aof-always proxy no-relay acl-users commands client-cache "
+                    "drain-proxy kill as-it-was a-primary", "banyan-proxy")
+
+
+def test_replicas_without_sentinels_follow_a_primary_that_has_moved(nodes: Nodes):
+    holds(nodes, 1, "sharded-without-sentinels aof-always no-relay host-names power-loss a-primary "
+                    "at-new-address", "banyan-proxy", "banyan-dashboard")
+
+
 def test_sharded_groups_keep_their_promises(nodes: Nodes):
     holds(nodes, 1, "sharded aof-always no-relay lists counters streams failover move-slots "
                     "proxy proxy-with-replica-reads", "banyan-proxy", "banyan-dashboard")

@@ -197,7 +197,8 @@ def test_the_doctor_does_not_judge_what_it_cannot_see(nodes: Nodes):
 def test_the_doctor_takes_all_parts_of_a_url(nodes: Nodes):
     primary = nodes.banyan()
     sentinel = start_sentinel(nodes, primary)
-    assert f"{primary.address}: Banyan" in banyan("doctor", f"redis://{primary.address}", status=None)
+    said = banyan("doctor", f"redis://{primary.address}", status=None)
+    assert f"{primary.address}: Banyan" in said, said
     said = banyan("doctor", f"redis+sentinel://127.0.0.1:1,{sentinel.address}/g", status=1)
     assert f"{primary.address} has no replica" in said, said
     for url in (f"redis+sentinel://{sentinel.address}/typo", f"redis+cluster://{primary.address}"):
