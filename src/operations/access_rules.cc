@@ -61,8 +61,8 @@ std::vector<std::string> users_with_own_password(const Node& primary,
     const auto is_own = [&](const std::string& word) {
       return word.starts_with('#') && std::ranges::all_of(replicas, [&](const Node* replica) {
                const auto its = replica->report.users.find(name);
-               return its != replica->report.users.end() && !its->second.contains(word) &&
-                      !its->second.contains(" nopass");
+               return its != replica->report.users.end() && its->second.contains(" on ") &&
+                      !its->second.contains(word) && !its->second.contains(" nopass");
              });
     };
     if (line.contains(" on ") && std::ranges::any_of(words_in(line), is_own)) names.push_back(name);
