@@ -123,7 +123,7 @@ def test_the_journal_for_a_site_that_is_away_leaves_room_for_writes(nodes: Nodes
 
 def test_a_replica_judges_a_snapshot_by_what_the_allocator_takes_for_it(nodes: Nodes):
     """These values take a quarter and a half more than their length."""
-    for size, keys in ((4200, 15_000), (16_500, 3300)):
+    for size, keys in ((4200, 17_500), (16_500, 3900)):
         primary = nodes.banyan(**PLAIN)
         replica = nodes.banyan(memory_budget=BUDGET, dropped_writes_max_size=0, **PLAIN)
         primary.call("DEBUG", "POPULATE", keys, "new", size)
@@ -141,6 +141,7 @@ def test_a_replica_holds_what_fills_a_primary_with_the_same_budget(nodes: Nodes)
     replica.call("DEBUG", "POPULATE", 2000, "old", 5000)
     replica.follow(primary, within_s=60)
     assert replica.call("DBSIZE") == primary.call("DBSIZE")
+    assert replica.memory_peak_bytes() <= BUDGET
 
 
 def test_a_server_at_its_budget_says_what_takes_the_memory(nodes: Nodes):

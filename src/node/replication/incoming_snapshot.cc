@@ -12,7 +12,7 @@ namespace {
 
 // Returns what the process would take without data, while it loads a snapshot.
 std::int64_t program_bytes(Node& node) {
-  constexpr std::int64_t kLoadingBytes = 5 * 1024 * 1024;  // buffers, and the allocator's own
+  constexpr std::int64_t kLoadingBytes = 4 * 1024 * 1024;  // buffers, and the allocator's own
   const ProcessStats memory = node.env().process_stats();
   if (memory.resident_bytes <= memory.allocator_resident_bytes) return 0;  // it cannot be told
   return static_cast<std::int64_t>(memory.resident_bytes - memory.allocator_resident_bytes +

@@ -31,10 +31,10 @@ struct MemoryBudget {
     return (total / 100 * 85 - std::min(kProgramBytes * 3 / 4, total / 4)) / 11 * 10 - used;
   }
   // Whether a process with `data` bytes can exist at all, without any margin. `program` is what the
-  // process is known to take without any data.
+  // process takes without any data, or 0 if that is not known.
   bool can_hold(std::int64_t data, std::int64_t program) const {
-    return data + data / 32 + std::max(program, std::min(kProgramBytes * 3 / 4, total / 4)) <=
-           total;
+    if (program == 0) program = std::min(kProgramBytes * 3 / 4, total / 4);
+    return data + data / 32 + program <= total;
   }
   // Each arena of the allocator leaves parts of several huge pages unused, which comes to 10 to 30
   // MB. The allocator does not know that they are resident, and so never returns them.
