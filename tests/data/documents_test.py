@@ -74,6 +74,29 @@ def test_a_snapshot_has_the_documents_as_they_were_at_its_start(nodes: Nodes):
     assert all(read(node, key) == LARGE for key in ("changed", "replaced", "deleted", "cleared"))
 
 
+def test_copies_take_as_much_memory_as_after_a_restart(nodes: Nodes):
+    def used() -> int:
+        return int(node.info("memory")["used_memory"])
+
+    text, places = json.dumps(LARGE), range(12)
+    for writes in ([("COPY", "template", number) for number in places],
+                   [("JSON.SET", "k", "$[*]", text)], [("JSON.MSET", "k", "$[*]", text)],
+                   [("JSON.ARRAPPEND", "k", "$[*]", text)], [("JSON.MERGE", "k", "$[*]", text)]):
+        node = nodes.banyan()
+        store(node, "template", LARGE)
+        store(node, "k", [[] for _ in places])
+        before = used()
+        for write in writes:
+            node.call(*write)
+        running = used()
+        assert running - before > len(places) * len(text) / 2, writes[0][0]
+        node.call("SAVE")
+        node.kill()
+        node.start()
+        assert used() < running * 1.2, writes[0][0]
+        node.kill()
+
+
 def test_a_large_part_of_a_document_is_freed_in_the_background(nodes: Nodes):
     node = nodes.banyan()
     store(node, "large", LARGE)

@@ -1,5 +1,5 @@
 // Random commands leave the same document as a plain tree, on a primary and on a replica that gets
-// its log. An earlier copy of the document, which shares its pieces, does not change.
+// its log. An earlier copy of the document does not change.
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 

@@ -15,6 +15,13 @@ void Document::destroy() {
   std::free(block_);
 }
 
+Document Document::duplicate_of(Value value) {
+  char* const block = allocate_block(value.size());
+  std::memcpy(block, value.data(), value.size());
+  duplicate_all({block, value.size()});
+  return adopt(block);
+}
+
 Document Document::holding(const Scalar& large) {
   Document document(large.value());
   release(large.value().piece());

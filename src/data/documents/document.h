@@ -4,7 +4,9 @@
 // Vocabulary   A *location* is the way from the root to one value: a sequence of encoded names and
 //              integers, which are its *steps*. The root has the empty location.
 // Invariants   The text of a document is all of its state, so a copy that has passed through a file
-//              behaves in the same way.
+//              behaves in the same way. It also takes about the same memory, because no piece is
+//              part of two stored documents, or twice part of one. Only snapshots and the running
+//              command share pieces with a stored document.
 // Threads      None. Copies may be used by different threads.
 #pragma once
 
@@ -31,6 +33,8 @@ class Document {
   ~Document() {
     if (block_ != nullptr) destroy();
   }
+  // Copies the value with all its pieces.
+  static Document duplicate_of(Value value);
   static Document of_spelling(Bytes spelling);
   // Takes over the caller's hold on the piece.
   static Document holding(const Scalar& large);

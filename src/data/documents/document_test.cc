@@ -1,6 +1,8 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "base/block_mover_for_test.h"
 #include "data/documents/editor.h"
 #include "data/documents/parser.h"
@@ -85,6 +87,53 @@ TEST(JsonDocument, a_change_beside_a_copy_duplicates_only_a_few_pieces) {
   EXPECT_LT(editor.leftovers().shared_bytes(), 4096U);
   EXPECT_EQ(json_of(value_at(document.root(), member_at(12'345))), "7");
   EXPECT_TRUE(json_of(copy.root()) == text);
+}
+
+// Adds the pieces of the value to the set, and returns how many of them it had already.
+std::size_t collect_pieces(Value value, std::set<const Piece*>& pieces) {
+  std::size_t known = 0;
+  std::vector<Piece*> left;
+  if (value.is_large()) left.push_back(value.piece());
+  while (!left.empty()) {
+    Piece* const piece = left.back();
+    left.pop_back();
+    known += pieces.insert(piece).second ? 0 : 1;
+    for (const Link& link : piece->links()) left.push_back(link.piece);
+    if (piece->has_items())
+      for_each_large(piece->content(), [&](Value large) { left.push_back(large.piece()); });
+  }
+  return known;
+}
+
+std::string nested_text() {
+  return fmt::format(R"([{0},"{1}",[{0}]])", object_text(1000), std::string(20'000, 's'));
+}
+
+TEST(JsonDocument, a_duplicate_shares_no_piece) {
+  Document document = *Parser(kSecret).parse(nested_text());
+  const Document duplicate = Document::duplicate_of(document.root());
+  std::set<const Piece*> pieces;
+  collect_pieces(document.root(), pieces);
+  EXPECT_EQ(collect_pieces(duplicate.root(), pieces), 0U);
+  EXPECT_TRUE(are_equal(document.root(), duplicate.root(), true));
+  EXPECT_EQ(memory_of(duplicate.root()), memory_of(document.root()));
+  document = Document();
+  EXPECT_TRUE(json_of(duplicate.root()) == nested_text());
+}
+
+TEST(JsonDocument, a_value_that_is_put_in_many_places_has_its_own_pieces_in_each) {
+  const Document value = *Parser(kSecret).parse(nested_text());
+  Document document = *Parser(kSecret).parse(R"({"m0":0,"m1":[],"m2":0})");
+  Editor editor(kSecret);
+  editor.replace(document, member_at(0), value.root());
+  editor.splice(document, member_at(1), 0, 0, value.root().bytes());
+  editor.replace(document, member_at(2), item_at(value.root(), 1).value);
+  editor.add_member(document, {}, Value(member_at(3).data()), value.root());
+  std::set<const Piece*> pieces;
+  EXPECT_EQ(collect_pieces(document.root(), pieces), 0U);
+  EXPECT_TRUE(json_of(document.root()) ==
+              fmt::format(R"({{"m0":{0},"m1":[{0}],"m2":"{1}","m3":{0}}})", nested_text(),
+                          std::string(20'000, 's')));
 }
 
 TEST(JsonDocument, an_object_grows_and_gives_its_memory_back) {

@@ -31,9 +31,17 @@ void Editor::remove_member(Document& document, Bytes object, Value name) {
   apply(document, object, {.action = Edit::Action::remove_member, .name = name});
 }
 
-void Editor::apply(Document& document, Bytes location, const Edit& edit) {
+void Editor::apply(Document& document, Bytes location, Edit edit) {
   DCHECK(static_cast<bool>(value_at(document.root(), location)));
-  hold_all(edit.inserted);
+  bool has_pieces = false;
+  for_each_large(edit.inserted, [&](Value) { has_pieces = true; });
+  std::string duplicates;
+  if (has_pieces && std::exchange(has_shared_, true)) {
+    duplicate_all(duplicates.assign(edit.inserted));
+    edit.inserted = duplicates;
+  } else if (has_pieces) {
+    hold_all(edit.inserted);
+  }
   const std::size_t size = document.root().size();
   const Patch patch = change(document.root(), location, edit);
   document = Document::adopt(patch_block(document.take_block(), size, patch));

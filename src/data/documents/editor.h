@@ -6,6 +6,8 @@
 //              large first.
 // Invariants   Each location must exist and have the right kind, and the new values must not be
 //              views of the same document. The caller checks the limits on depth and size.
+//              The first edit that inserts pieces shares them with the caller's value. Later edits
+//              duplicate theirs, because a command may put one value in many places (document.h).
 // Threads      None.
 // Failure      None, so a command that has checked its changes can make all of them.
 #pragma once
@@ -44,7 +46,7 @@ class Editor {
     std::size_t text = 0;  // the growth of the text, which wraps around if it shrinks
   };
 
-  void apply(Document& document, Bytes location, const Edit& edit);
+  void apply(Document& document, Bytes location, Edit edit);
   Patch change(Value value, Bytes location, const Edit& edit);
   void change_large(Value value, Bytes location, const Edit& edit);
   void change_item(Piece*& rope, std::size_t position, Bytes location, const Edit& edit);
@@ -55,6 +57,7 @@ class Editor {
 
   HashSecret secret_;
   Leftovers leftovers_;
+  bool has_shared_ = false;
   // The patch that is being returned may point into these.
   Scalar scalar_;
   std::string reordered_;

@@ -29,6 +29,13 @@ Piece* allocate_piece(PieceKind kind, Bytes content) {
   return piece;
 }
 
+Piece* duplicate(const Piece& piece) {
+  Piece* const fresh = allocate_piece(piece.kind, piece.content());
+  fresh->weight = piece.weight;
+  for_each_child(*fresh, [](Piece*& child) { child = duplicate(*child); });
+  return fresh;
+}
+
 }  // namespace
 
 char* allocate_block(std::size_t size) {
@@ -52,6 +59,12 @@ char* patch_block(char* block, std::size_t size, const Patch& patch) {
   }
   std::ranges::copy(patch.inserted, to + before);
   return to;
+}
+
+void duplicate_all(std::span<char> values) {
+  for_each_large({values.data(), values.size()}, [&](Value large) {
+    store_to(values.data() + (large.data() - values.data()) + 1, duplicate(*large.piece()));
+  });
 }
 
 Weight weigh_items(Bytes items, bool has_names) {

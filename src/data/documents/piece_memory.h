@@ -35,6 +35,9 @@ void for_each_large(Bytes values, const Visit& visit) {
 inline void hold_all(Bytes values) {
   for_each_large(values, [](Value large) { large.piece()->hold(); });
 }
+// Makes each large one among the values point to a copy that shares no piece with the original. The
+// caller holds the copies.
+void duplicate_all(std::span<char> values);
 Weight weigh_items(Bytes items, bool has_names);
 
 // The new piece takes over the caller's holds on the pieces to which the content points.

@@ -28,7 +28,7 @@ void DocumentBody::destroy(Body body) {
 
 void DocumentBody::copy(Body from, Body& to) {
   create(to);
-  assign(to, documents::Document(of(from)));
+  assign(to, documents::Document::duplicate_of(of(from)));
 }
 
 std::size_t DocumentBody::memory_bytes(Body body, std::size_t /*samples*/) {
