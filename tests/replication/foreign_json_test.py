@@ -79,6 +79,16 @@ def test_a_write_with_another_result_stops_only_the_replica_of_that_server(nodes
             replica.kill()
 
 
+def test_a_filter_that_doubles_would_decide_differently_stops_the_replica(nodes: Nodes):
+    creation = encode(*words_of(f"SET $.l [{2**63 + 1},{2**63 + 2}]"))
+    for product in DIFFERENT:
+        replica = nodes.banyan()
+        deletion = encode(*words_of(f"DEL $.l[?(@=={2**63 + 1})]"))
+        assert "may round the numbers" in follow(replica, product, creation + deletion)
+        replica.kill()
+    assert follow(nodes.banyan(), "redis", creation + encode(*words_of("DEL $.l[?(@>1.5)]"))) == ""
+
+
 def test_a_transaction_may_set_the_root_if_it_also_sets_the_expiry(nodes: Nodes):
     replica = nodes.banyan(threads=2)
     for key, is_refused in (("k", False), ("other", True)):

@@ -210,7 +210,10 @@ Result<bool> check_entry(const store::Entry& entry, Author author, Bytes verb,
       verb, words.subspan(has_path ? 2 : 1), DocumentBody::of(entry.body()), path, {}};
   if (write.arguments.empty() && (write.calculates() || verb == "arrtrim" || verb == "strappend"))
     return false;
-  TRY(write.targets, Selector(write.root).locate(path.segments));
+  Selector selector(write.root);
+  TRY(write.targets, selector.locate(path.segments));
+  if (selector.has_needed_exactness())
+    return differs("the other server may round the numbers that this filter compares");
   std::erase_if(write.targets, [&](const Match& its) { return !is_changed_by(verb, its.value); });
   if (author != Author::valkey) TRY_DO(check_for_redis(write));
   if (author == Author::redis) return false;

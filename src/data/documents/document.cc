@@ -60,13 +60,20 @@ std::size_t depth_of(Value value) {
   return 1 + below;
 }
 
+std::partial_ordering compare_numbers(Value a, Value b) {
+  if (a.is_integer() && b.is_integer()) return a.integer() <=> b.integer();
+  // Rounding an integer can make it equal to a real, but cannot reverse their order.
+  const std::partial_ordering rounded = a.real() <=> b.real();
+  if (rounded != 0 || a.is_integer() == b.is_integer()) return rounded;
+  const auto whole = static_cast<__int128>(a.real());
+  return a.is_integer() ? a.integer() <=> whole : whole <=> b.integer();
+}
+
 bool are_equal(Value a, Value b, bool is_strict) {
   if (a.kind() != b.kind()) return false;
   if (a.is(Kind::string)) return a.spelling() == b.spelling();
-  if (a.is(Kind::number)) {
-    if (a.is_integer() && b.is_integer()) return a.integer() == b.integer();
-    return (!is_strict || a.is_integer() == b.is_integer()) && a.real() == b.real();
-  }
+  if (a.is(Kind::number))
+    return (!is_strict || a.is_integer() == b.is_integer()) && compare_numbers(a, b) == 0;
   if (!a.is_container()) return a.tag() == b.tag();
   if (a.count() != b.count()) return false;
   Items others(b);

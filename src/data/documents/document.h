@@ -10,6 +10,8 @@
 // Threads      None. Copies may be used by different threads.
 #pragma once
 
+#include <compare>
+
 #include "data/documents/piece_memory.h"
 
 namespace banyan::documents {
@@ -62,6 +64,8 @@ class Document {
 std::size_t memory_of(Value value);
 // The levels of containers in the value; 0 for a scalar.
 std::size_t depth_of(Value value);
+// Compares two numbers by their exact values, also an integer with a real.
+std::partial_ordering compare_numbers(Value a, Value b);
 // The order of members does not matter. `is_strict` says that an integer never equals a real.
 bool are_equal(Value a, Value b, bool is_strict);
 

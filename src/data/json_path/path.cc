@@ -201,8 +201,12 @@ class PathReader {
       TRY(const Bytes spelling, read_string());
       return Operand{Document::of_spelling(spelling)};
     }
+    const Bytes from = rest_;
     TRY(const Scalar scalar, read_scalar());
-    return Operand{Document(scalar.value())};
+    const Bytes text = from.substr(0, from.size() - rest_.size());
+    const bool is_negative_integer = text[0] == '-' && text.find_first_of(".eE") == Bytes::npos;
+    return Operand{.constant = Document(scalar.value()),
+                   .is_below_integers = is_negative_integer && !scalar.value().is_integer()};
   }
 
   Result<Scalar> read_scalar() {
@@ -216,6 +220,7 @@ class PathReader {
       return error == std::errc() && end == number.data() + number.size() && accept(number);
     };
     if (std::int64_t integer = 0; reads_as(integer)) return Scalar::integer(integer);
+    if (std::uint64_t natural = 0; reads_as(natural)) return Scalar::natural(natural);
     if (double real = 0; reads_as(real)) return Scalar::real(real);
     return expected("'@', '$', a string, a number, true, false or null");
   }

@@ -39,6 +39,9 @@ struct Operand {
   documents::Document constant = {};  // if it has no value, the operand is a path
   Segments segments = {};
   bool is_from_root = false;
+  // The constant was written as an integer below the range of 64 bits. As a real it may have been
+  // rounded up to the least integer.
+  bool is_below_integers = false;
 };
 
 struct Condition {

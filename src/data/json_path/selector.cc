@@ -17,8 +17,7 @@ constexpr std::size_t kBytesPerWork = 16, kStatesPerWork = 48, kMatchWork = 8;
 
 std::partial_ordering order_of(Value a, Value b) {
   if (a.kind() != b.kind() || a.is_container()) return std::partial_ordering::unordered;
-  if (a.is_integer() && b.is_integer()) return a.integer() <=> b.integer();
-  if (a.is(Kind::number)) return a.real() <=> b.real();
+  if (a.is(Kind::number)) return compare_numbers(a, b);
   if (!a.is(Kind::string)) return a.tag() <=> b.tag();
   std::string first, second;
   return documents::unspell(a.spelling(), first) <=> documents::unspell(b.spelling(), second);
@@ -135,10 +134,25 @@ bool Selector::compares(const Condition& condition, Value left, Value right) {
            pattern->is_found_in(left.spelling());
   }
   if (!spend((left.text_size() + right.text_size()) / kBytesPerWork)) return false;
-  if (condition.kind == equal || condition.kind == unequal) return are_equal(left, right, false);
-  const std::partial_ordering order = order_of(left, right);
+  const bool are_numbers = left.is(Kind::number);
+  if (condition.kind == equal || condition.kind == unequal)
+    return are_numbers ? order_of_numbers(condition, left, right) == 0
+                       : are_equal(left, right, false);
+  const std::partial_ordering order =
+      are_numbers ? order_of_numbers(condition, left, right) : order_of(left, right);
   if (order == 0) return condition.kind == at_most || condition.kind == at_least;
   return condition.kind == less || condition.kind == at_most ? order < 0 : order > 0;
+}
+
+std::partial_ordering Selector::order_of_numbers(const Condition& condition, Value left,
+                                                 Value right) {
+  if (left.is_int64() && right.is_int64()) return left.int64() <=> right.int64();
+  std::partial_ordering order = compare_numbers(left, right);
+  if (condition.left.is_below_integers && right.is_integer()) order = std::partial_ordering::less;
+  if (condition.right.is_below_integers && left.is_integer())
+    order = std::partial_ordering::greater;
+  has_needed_exactness_ |= order != (left.real() <=> right.real());
+  return order;
 }
 
 // A string of the document that is not a valid expression matches nothing.

@@ -37,6 +37,10 @@ class Selector {
   Result<Matches> select(Rest segments) { return run(segments, false); }
   Result<Matches> locate(Rest segments) { return run(segments, true); }
 
+  // Returns true if a filter has compared two numbers that a server would order differently if it
+  // compared only signed integers exactly, and all other numbers as doubles.
+  bool has_needed_exactness() const { return has_needed_exactness_; }
+
  private:
   using Value = documents::Value;
   // The evaluation of a path, or of an operand in a filter.
@@ -59,10 +63,12 @@ class Selector {
   Matches values_of(const Operand& operand, Value current, Value root);
   bool holds(const Condition& condition, Value current, Value root);
   bool compares(const Condition& condition, Value left, Value right);
+  std::partial_ordering order_of_numbers(const Condition& condition, Value left, Value right);
   const std::optional<Pattern>& pattern_in(Value string);
 
   Value root_;
   std::size_t work_, matches_max_;
+  bool has_needed_exactness_ = false;
   std::map<Bytes, std::optional<Pattern>> patterns_;  // that the document itself supplies
 };
 

@@ -1,5 +1,6 @@
 #include "data/json_path/selector.h"
 
+#include <fmt/core.h>
 #include <gtest/gtest.h>
 
 #include "data/documents/parser.h"
@@ -71,6 +72,50 @@ TEST(JsonPath, filters_test_each_item) {
                                                  {"@.tags[?@=='x']", "1 3"}};
   for (const auto& [filter, expected] : cases)
     EXPECT_EQ(found("$.items[?(" + filter + ")].n"), expected) << filter;
+}
+
+// Tests all operators on two numbers, each as a member and as a constant.
+void expect_order(const std::string& a, const std::string& b, std::strong_ordering order) {
+  const std::pair<std::string, bool> operators[] = {{"==", order == 0}, {"!=", order != 0},
+                                                    {"<", order < 0},   {"<=", order <= 0},
+                                                    {">", order > 0},   {">=", order >= 0}};
+  const std::string json = fmt::format(R"([{{"a":{0},"b":{1},"x":[{0}],"y":[{1}]}}])", a, b);
+  for (const auto& [token, holds] : operators)
+    for (const Bytes left : {Bytes(a), Bytes("@.a")})
+      for (const Bytes right : {Bytes(b), Bytes("@.b")}) {
+        const std::string path = fmt::format("$[?({}{}{})]", left, token, right);
+        EXPECT_EQ(found(path, json).starts_with('{'), holds) << path << " in " << json;
+      }
+  EXPECT_EQ(found("$[?(@.x==@.y)]", json).starts_with('{'), order == 0) << json;
+}
+
+TEST(JsonPath, numbers_are_compared_exactly) {
+  // The numbers of one row are equal, and the rows ascend.
+  const std::vector<std::string> rows[] = {{"-1e300"},
+                                           {"-9223372036854775808", "-9223372036854775808.0"},
+                                           {"-9223372036854775807"},
+                                           {"-9007199254740993"},
+                                           {"-9007199254740992", "-9007199254740992.0"},
+                                           {"0", "-0.0"},
+                                           {"0.5"},
+                                           {"9007199254740992", "9.007199254740992e15"},
+                                           {"9007199254740993"},
+                                           {"9223372036854775807"},
+                                           {"9223372036854775808", "9223372036854775808.0"},
+                                           {"9223372036854775809"},
+                                           {"18446744073709551614"},
+                                           {"18446744073709551615"},
+                                           {"18446744073709551616", "1.8446744073709552e19"}};
+  for (const auto& row : rows)
+    for (const auto& other : rows)
+      for (const std::string& a : row)
+        for (const std::string& b : other) expect_order(a, b, &row <=> &other);
+}
+
+TEST(JsonPath, a_constant_below_all_integers_equals_none_of_them) {
+  constexpr Bytes kLeast = "[-9223372036854775808,-9223372036854775809]";
+  EXPECT_EQ(found("$[?(@== -9223372036854775809)]", kLeast), "-9.223372036854776e18");
+  EXPECT_EQ(found("$[?(-9223372036854775809<@)]", kLeast), "-9223372036854775808");
 }
 
 TEST(JsonPath, an_error_has_its_position) {
