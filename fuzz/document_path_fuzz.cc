@@ -11,13 +11,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       R"({"a":[1,{"n":2.5,"s":"text"},[null,true]],"b":"^t","q\"":[{"":0,"\\\n":1}],"10":{}})");
   const auto path = json_path::parse_path({reinterpret_cast<const char*>(data), size});
   if (!path) return 0;
-  auto matches = json_path::Selector(document->root()).locate(path->segments);
+  json_path::Trails trails;
+  auto matches = json_path::Selector(document->root()).locate(path->segments, trails);
   if (!matches) return 0;
   CHECK(!path->is_static() || matches->size() <= 1);
   matches->resize(std::min<std::size_t>(matches->size(), 100));
   json_path::keep_outermost(*matches);
   for (const json_path::Match& match : *matches) {
-    const std::string text = json_path::path_of(match.location);
+    const std::string text = json_path::path_of(match.location());
     const auto logged = json_path::parse_path(text);
     CHECK(logged && logged->is_static());
     const auto found = json_path::Selector(document->root()).select(logged->segments);

@@ -45,6 +45,9 @@ class Effects {
   std::uint64_t dirty() const { return dirty_; }
 
   void before(std::initializer_list<Bytes> words) {
+    before(std::span<const Bytes>(words.begin(), words.size()));
+  }
+  void before(std::span<const Bytes> words) {
     add(words);
     count_before_ = count_;
     size_before_ = encoded_.size();
@@ -61,10 +64,18 @@ class Effects {
   void instead_encoded(Bytes commands);
   void nothing() { verbatim_ = false; }
   // Takes back what instead() was given, and the words as received.
-  void take_back() {
+  void take_back() { take_back_to({}); }
+  // The same for only what was given after the mark. What before() was given always stays.
+  struct Mark {
+    unsigned count = 0;
+    std::size_t size = 0;
+  };
+  Mark mark() const { return {count_, encoded_.size()}; }
+  void take_back_to(Mark mark) {
+    if (mark.count < count_before_) mark = {count_before_, size_before_};
     verbatim_ = false;
-    count_ = count_before_;
-    encoded_.resize(count_ == 0 ? 0 : size_before_);
+    count_ = mark.count;
+    encoded_.resize(mark.size);
   }
 
   bool verbatim() const { return verbatim_; }

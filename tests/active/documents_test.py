@@ -77,6 +77,20 @@ def test_edits_are_replayed_after_a_full_copy(nodes: Nodes):
     assert sites.set_aside() == []
 
 
+def test_concurrent_increments_of_many_matches_all_count(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+    ams.call("JSON.SET", "d", "$", json.dumps({"few": [0] * 2000, "many": [0] * 300_000}))
+    sites.wait_equal()
+    sites.cut()
+    ams.call("JSON.NUMINCRBY", "d", "$.few[*]", 1)
+    fra.call("JSON.NUMINCRBY", "d", "$.few[*]", 2)
+    assert "changes too many" in ams.error_of("JSON.NUMINCRBY", "d", "$.many[*]", 1)
+    sites.mend()
+    sites.wait_equal()
+    assert agreed(sites.nodes) == {"few": [3] * 2000, "many": [0] * 300_000}
+
+
 def test_a_site_of_a_version_without_documents_is_refused(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes

@@ -52,6 +52,21 @@ def test_documents_are_in_files_and_on_replicas(nodes: Nodes):
         assert read(node, "emptied") == {}
 
 
+def test_a_write_with_many_matches_takes_little_log_and_memory(nodes: Nodes):
+    node, replica = nodes.banyan(**SETTINGS), nodes.banyan()
+    replica.follow(node)
+    key, name, count = "k" * 1000, "counters of the last month", 200_000
+    store(node, key, {name: [1] * count})
+    before = node.info("replication") | node.info("memory")
+    node.call("JSON.NUMINCRBY", key, "$.*.*", 1)
+    after = node.info("replication") | node.info("memory")
+    assert int(after["master_repl_offset"]) - int(before["master_repl_offset"]) < 3 * count
+    assert int(after["used_memory"]) - int(before["used_memory"]) < 30 * count
+    nodes.wait_in_step(node, replica)
+    assert read(replica, key) == {name: [2] * count}
+    assert read(node.restart(), key) == {name: [2] * count}
+
+
 def test_a_snapshot_has_the_documents_as_they_were_at_its_start(nodes: Nodes):
     node = nodes.banyan(threads=2)
     for key in "changed", "replaced", "deleted", "cleared":

@@ -52,9 +52,10 @@ std::size_t depth_max(const Call& call);
 
 // Matches can repeat and contain each other, and white space can be of any length. A command may
 // therefore send or copy only a multiple of the size of its document.
-inline std::size_t bytes_allowed(Value root) {
-  return (std::size_t{64} << 20) + 16 * root.text_size();
+inline std::size_t bytes_allowed(std::size_t text_bytes) {
+  return (std::size_t{64} << 20) + 16 * text_bytes;
 }
+inline std::size_t bytes_allowed(Value root) { return bytes_allowed(root.text_size()); }
 
 // The result refers to nothing if the key is missing.
 Result<Value> find_document(Call& call);

@@ -14,9 +14,10 @@ std::vector<std::size_t> order_of_changes(const Matches& targets) {
   std::vector<std::size_t> order;
   for (std::size_t i = 0; i < targets.size(); ++i)
     if (targets[i].value) order.push_back(i);
+  json_path::ChangeOrder is_before;
   if (order.size() > 1)
-    std::ranges::stable_sort(order, json_path::is_changed_before,
-                             [&](std::size_t i) { return Bytes(targets[i].location); });
+    std::ranges::stable_sort(order, std::ref(is_before),
+                             [&](std::size_t i) { return targets[i].trail; });
   return order;
 }
 
@@ -36,13 +37,14 @@ Result<> add_elements(Call& call, std::optional<std::int64_t> index) {
   for (const std::size_t i : order) {
     const auto count = static_cast<std::int64_t>(targets[i].value.count());
     if (index && (*index > count || *index < -count)) return fail("index out of bounds");
-    if (!change.fits(targets[i].location, levels)) return documents::too_deep();
+    if (!change.fits(targets[i], levels)) return documents::too_deep();
   }
-  TRY_DO(change.check_size(size * order.size()));
+  TRY_DO(change.claim_growth(size, order.size()));
   Counts lengths(targets.size());
   for (const std::size_t i : order) {
     const std::size_t count = change.current(targets[i]).count();
-    change.insert(targets[i].location, count, index ? clamp_index(*index, count) : count, elements);
+    change.insert(targets[i].location(), count, index ? clamp_index(*index, count) : count,
+                  elements);
     lengths[i] = count + elements.size();
   }
   change.finish(call.spec.name);
@@ -79,7 +81,7 @@ Result<> json_arrpop(Call& call) {
     const Item item =
         item_at(array, std::min(clamp_index(index, array.count()), array.count() - 1));
     popped[i] = Document(item.value);
-    Location location = targets[i].location;
+    Location location = targets[i].location();
     append_step(location, item);
     change.remove(location);
   }
@@ -104,7 +106,7 @@ Result<> json_arrtrim(Call& call) {
     const std::size_t count = change.current(targets[i]).count();
     const std::size_t end = std::min(clamp_index(stop, count) + 1, count);
     const std::size_t begin = std::min(clamp_index(start, count), end);
-    change.keep_range(targets[i].location, count, begin, end);
+    change.keep_range(targets[i].location(), count, begin, end);
     lengths[i] = end - begin;
   }
   change.finish(call.spec.name);

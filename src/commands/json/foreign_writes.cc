@@ -77,15 +77,18 @@ Result<> check_for_redis(const ForeignWrite& write) {
     if (test.kind == Condition::Kind::matches && (!test.pattern || write.path.text.contains('\\')))
       return differs("RedisJSON may read this regular expression differently");
   if (!write.calculates() || write.path.is_root()) return {};
-  std::map<Bytes, std::vector<PackedWidth>> widths;
-  std::map<Bytes, double> latest;  // a number that is matched twice is changed twice
+  std::map<const char*, std::vector<PackedWidth>> widths;  // by the address of the array
+  const json_path::Repeats repeats(write.targets);  // a number that is matched twice changes twice
+  std::vector<double> results;
   for (const Match& target : write.targets) {
-    Bytes parent = target.location;
-    documents::take_last_step(parent);
-    if (!widths.contains(parent)) widths[parent] = possible_widths(value_at(write.root, parent));
-    double& number = latest.try_emplace(target.location, target.value.real()).first->second;
-    const double before = std::exchange(number, write.result_for(number));
-    for (const PackedWidth& width : widths[parent])
+    const std::optional<std::size_t> earlier = repeats.before(results.size());
+    const double before = earlier ? results[*earlier] : target.value.real();
+    const double number = results.emplace_back(write.result_for(before));
+    if (!target.trail.last_step().is_int64() || target.value.is_integer()) continue;
+    const Value array = value_at(write.root, Match{{}, target.trail.parent()}.location());
+    const auto [known, is_new] = widths.try_emplace(array.data());
+    if (is_new) known->second = possible_widths(array);
+    for (const PackedWidth& width : known->second)
       if (std::isfinite(number) && (!width.keeps(before) || !width.keeps(number)))
         return differs("RedisJSON may round the result to the precision of its array");
   }
@@ -98,13 +101,18 @@ std::unexpected<Error> valkey_differs(Bytes how) {
   return differs(fmt::format("valkey-json {}", how));
 }
 
-// Returns true if two locations are equal, or if one lies within another and that counts.
-template <class Text>
-bool have_overlap(std::vector<Text> locations, bool counts_nesting) {
+// Returns true if two locations are equal, or if one lies within another.
+bool have_overlap(std::vector<Location> locations) {
   std::ranges::sort(locations);
-  return std::ranges::adjacent_find(locations, [&](Bytes first, Bytes second) {
-           return counts_nesting ? second.starts_with(first) : first == second;
+  return std::ranges::adjacent_find(locations, [](Bytes first, Bytes second) {
+           return second.starts_with(first);
          }) != locations.end();
+}
+
+bool are_nested(Matches matches) {
+  const std::size_t count = matches.size();
+  json_path::keep_outermost(matches);
+  return matches.size() < count;
 }
 
 // valkey-json adds a missing last member to each object that the rest of the path matches.
@@ -160,16 +168,16 @@ Result<> check_for_valkey(const ForeignWrite& write) {
   if (!valkey_matches_alike(write.root, write.path))
     return valkey_differs("may match other values with this path");
   const bool deletes = write.verb == "del" || write.verb == "forget";
-  std::vector<Bytes> locations;
   std::size_t children_of_root = 0;
+  bool has_zero_byte = false;
   for (const Match& target : write.targets) {
     TRY_DO(check_valkey_target(write, target.value));
-    locations.emplace_back(target.location);
-    children_of_root += documents::step_count(target.location) == 1;
+    const Location location = target.location();
+    has_zero_byte |= may_have_zero_byte(location);
+    children_of_root += documents::step_count(location) == 1;
   }
-  if (std::ranges::any_of(locations, may_have_zero_byte))
-    return valkey_differs("cuts names at a zero byte");
-  if (have_overlap(std::move(locations), !deletes))
+  if (has_zero_byte) return valkey_differs("cuts names at a zero byte");
+  if (json_path::Repeats(write.targets).exist() || (!deletes && are_nested(write.targets)))
     return valkey_differs("treats overlapping matches differently");
   if (deletes && children_of_root > 0 && children_of_root == write.root.count())
     return valkey_differs("keeps the key of a document that becomes empty");
@@ -192,7 +200,7 @@ Result<> check_separate_triples(std::span<const Bytes> words) {
       beginning += Scalar::integer(its.index).value().bytes();
     }
   }
-  if (!have_overlap(std::move(beginnings), true)) return {};
+  if (!have_overlap(std::move(beginnings))) return {};
   return valkey_differs("applies overlapping paths one after the other");
 }
 
@@ -211,7 +219,8 @@ Result<bool> check_entry(const store::Entry& entry, Author author, Bytes verb,
   if (write.arguments.empty() && (write.calculates() || verb == "arrtrim" || verb == "strappend"))
     return false;
   Selector selector(write.root);
-  TRY(write.targets, selector.locate(path.segments));
+  json_path::Trails trails;
+  TRY(write.targets, selector.locate(path.segments, trails));
   if (selector.has_needed_exactness())
     return differs("the other server may round the numbers that this filter compares");
   std::erase_if(write.targets, [&](const Match& its) { return !is_changed_by(verb, its.value); });

@@ -1,6 +1,5 @@
 // The commands that change numbers, booleans and strings.
 #include <cmath>
-#include <map>
 
 #include "commands/json/change.h"
 #include "commands/json/families.h"
@@ -47,16 +46,15 @@ Result<Scalar> calculate(Operation operation, Value a, Value b, bool is_element)
 // Returns null for a target that is no number. One that is matched twice is changed twice.
 Result<std::vector<Scalar>> calculate_all(Operation operation, const Matches& targets, Value by) {
   std::vector<Scalar> results(targets.size());
-  std::map<Bytes, Value> latest;
+  const json_path::Repeats repeats(targets);
   for (std::size_t i = 0; i < targets.size(); ++i) {
     Value value = targets[i].value;
     if (!value) continue;
     if (!by.is(Kind::number)) return fail("bad input number");
-    if (targets.size() > 1)
-      value = std::exchange(latest.try_emplace(targets[i].location, value).first->second,
-                            results[i].value());
-    Bytes parent = targets[i].location;
-    const bool is_element = !parent.empty() && documents::take_last_step(parent).is_int64();
+    if (const std::optional<std::size_t> earlier = repeats.before(i))
+      value = results[*earlier].value();
+    const json_path::Trail trail = targets[i].trail;
+    const bool is_element = !trail.is_root() && trail.last_step().is_int64();
     TRY(results[i], calculate(operation, value, by, is_element));
   }
   return results;
@@ -75,8 +73,8 @@ Result<> change_numbers(Call& call, Operation operation) {
   for (std::size_t i = 0; i < targets.size(); ++i) {
     const Value result = results[i].value();
     if (!std::exchange(targets[i].value, result)) continue;
-    logs_increments ? change.update(targets[i].location, result)
-                    : change.replace(targets[i].location, result);
+    logs_increments ? change.update(targets[i].location(), result)
+                    : change.replace(targets[i].location(), result);
   }
   change.finish(call.spec.name);
   if (is_resp3) {
@@ -102,7 +100,7 @@ Result<> json_toggle(Call& call) {
   for (std::size_t i = 0; i < targets.size(); ++i) {
     if (!targets[i].value) continue;
     const bool result = !change.current(targets[i]).boolean();
-    change.replace(targets[i].location, Scalar::boolean(result).value());
+    change.replace(targets[i].location(), Scalar::boolean(result).value());
     results[i] = result;
   }
   change.finish(call.spec.name);
@@ -118,23 +116,27 @@ Result<> json_strappend(Call& call) {
   TRY(const Matches targets, change.open_targets(path, Kind::string));
   TRY(const Document suffix, json_arg(call, call.size() - 1));
   // Each change copies its string, also if a union names the same one many times.
-  std::map<Bytes, std::size_t> repeats;
-  std::size_t added = 0, copied = 0;
-  for (const Match& target : targets) {
-    if (!target.value) continue;
+  const json_path::Repeats repeats(targets);
+  Counts lengths(targets.size());  // until the changes are made, the bytes that each copies
+  std::size_t added = 0, places = 0, copied = 0;
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    if (!targets[i].value) continue;
     if (!suffix.root().is(Kind::string)) return wrong_kind(Kind::string);
-    added += suffix.root().spelling().size();
-    copied += target.value.text_size() + repeats[target.location]++ * suffix.root().text_size();
+    const std::optional<std::size_t> earlier = repeats.before(i);
+    lengths[i] =
+        earlier ? *lengths[*earlier] + suffix.root().text_size() : targets[i].value.text_size();
+    copied += *lengths[i];
+    added = suffix.root().spelling().size();
+    ++places;
   }
-  TRY_DO(change.check_size(added));
+  TRY_DO(change.claim_growth(added, places));
   if (copied > bytes_allowed(change.root()))
     return fail("the path names the same strings too often");
-  Counts lengths(targets.size());
   std::string joined, room;
   for (std::size_t i = 0; i < targets.size(); ++i) {
     if (!targets[i].value) continue;
     joined.assign(change.current(targets[i]).spelling()).append(suffix.root().spelling());
-    change.update(targets[i].location, Document::of_spelling(joined).root());
+    change.update(targets[i].location(), Document::of_spelling(joined).root());
     lengths[i] = documents::unspell(joined, room).size();
   }
   change.finish(call.spec.name);

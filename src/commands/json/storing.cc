@@ -56,9 +56,9 @@ Result<SetOptions> read_set_options(const Call& call, bool merges) {
 }
 
 // A path without a match can add a member, if it is static and its parent is an object.
-Result<> find_places(Value root, const Path& path, const SetOptions& options, Assignment& to) {
-  Selector selector(root);
-  TRY(to.matches, selector.locate(path.segments));
+Result<> find_places(Change& change, const Path& path, const SetOptions& options, Assignment& to) {
+  Selector selector(change.root());
+  TRY(to.matches, change.allowance().locate(selector, path.segments));
   const bool exists = !to.matches.empty();
   if (!options.merges) json_path::keep_outermost(to.matches);
   if (exists ? !options.only_new : options.only_existing) return {};
@@ -69,7 +69,8 @@ Result<> find_places(Value root, const Path& path, const SetOptions& options, As
   const json_path::Segment& last = path.segments.back();
   if (last.kind != json_path::Segment::Kind::name) return fail("array index out of range");
   documents::append_name(to.new_name, last.name);
-  TRY(to.matches, selector.locate(std::span(path.segments).first(path.segments.size() - 1)));
+  const Selector::Rest to_parent = std::span(path.segments).first(path.segments.size() - 1);
+  TRY(to.matches, change.allowance().locate(selector, to_parent));
   return {};
 }
 
@@ -86,15 +87,24 @@ Result<> check_merge_work(const Assignment& assignment, Value root) {
   const Value patch = assignment.value.root();
   const std::size_t own = merge_work(patch, 0), per_byte = merge_work(patch, 1) - own;
   std::size_t work = 0;
-  for (const Match& match : assignment.matches) work += own + per_byte * match.location.size();
+  for (const Match& match : assignment.matches) work += own + per_byte * match.location().size();
   if (work > bytes_allowed(root) + bytes_allowed(patch))
     return fail("the merge needs too much work; use a smaller patch or shorter names");
   return {};
 }
 
-// Opens the key, and reads the path and the value that begin at word `at`.
-Result<Assignment> prepare(Call& call, Change& change, std::size_t at, const SetOptions& options) {
-  TRY_DO(change.open());
+// A merge may make an edit for each location that it visits.
+Allowance::Edits edits_for(const Assignment& assignment, Bytes key, bool merges) {
+  const Value value = assignment.value.root();
+  const std::size_t bytes = value.text_size() + assignment.new_name.size();
+  if (!merges) return {1, key.size() + bytes};
+  return {merge_work(value, 1) - merge_work(value, 0), merge_work(value, key.size()) + bytes};
+}
+
+// Opens the key with this number, and reads the path and the value that follow it.
+Result<Assignment> prepare(Call& call, Change& change, std::size_t key, const SetOptions& options) {
+  const std::size_t at = 3 * key + 2;
+  TRY_DO(change.open(key));
   TRY(Document value, json_arg(call, at + 1, options.precision));
   TRY(const Path path, path_arg(call, at));
   const Value root = change.root();
@@ -108,18 +118,27 @@ Result<Assignment> prepare(Call& call, Change& change, std::size_t at, const Set
     to.removed_bytes = root ? root.text_size() : 0;
     return to;
   }
-  TRY_DO(find_places(root, path, options, to));
+  TRY_DO(find_places(change, path, options, to));
   if (options.merges) TRY_DO(check_merge_work(to, root));
+  if (call.db.context().site != nullptr)
+    TRY_DO(change.allowance().claim_edits(to.matches,
+                                          edits_for(to, call.key(key).text, options.merges)));
   const bool adds = !to.new_name.empty();
   const std::size_t levels = depth_of(to.value.root()) + adds;
   for (const Match& match : to.matches) {
-    to.is_too_deep |= !change.fits(match.location, levels);
+    to.is_too_deep |= !change.fits(match, levels);
     to.added_bytes += size + (adds ? Value(to.new_name.data()).text_size() + 2 : 0);
     const bool is_repeated =
-        &match != to.matches.data() && (&match - 1)->location == match.location;
+        &match != to.matches.data() && (&match - 1)->value.data() == match.value.data();
     if (!adds && !options.merges && !is_repeated) to.removed_bytes += match.value.text_size();
   }
   return to;
+}
+
+// `added_bytes` is what the whole command adds to the document.
+Result<> check_growth(Change& change, const Assignment& assignment, std::size_t added_bytes) {
+  TRY_DO(change.check_size(added_bytes, assignment.removed_bytes));
+  return change.allowance().claim_text(assignment.added_bytes, assignment.matches.size());
 }
 
 // Returns true if the patch contains no deletion, so that it is its own result on an empty object.
@@ -160,14 +179,15 @@ bool carry_out(Change& change, Assignment& assignment, bool merges) {
   }
   const Value value = assignment.value.root(), name(assignment.new_name.data());
   bool is_placed = false;
-  for (Match& match : assignment.matches) {
+  for (const Match& match : assignment.matches) {
     const Value target = change.current(match);
     if (!target) continue;
+    Location location = match.location();
     if (assignment.new_name.empty()) {
-      merges ? merge(change, match.location, value) : change.replace(match.location, value);
+      merges ? merge(change, location, value) : change.replace(location, value);
       is_placed = true;
     } else if (target.is(Kind::object) && !find_member(target, name.spelling()).value) {
-      change.add_member(match.location, name, value);
+      change.add_member(location, name, value);
       is_placed = true;
     }
   }
@@ -182,8 +202,8 @@ bool is_portable(const Change& change, const Assignment& assignment) {
 Result<> set_or_merge(Call& call, bool merges) {
   TRY(const SetOptions options, read_set_options(call, merges));
   Change change(call);
-  TRY(Assignment assignment, prepare(call, change, 2, options));
-  TRY_DO(change.check_size(assignment.added_bytes, assignment.removed_bytes));
+  TRY(Assignment assignment, prepare(call, change, 0, options));
+  TRY_DO(check_growth(change, assignment, assignment.added_bytes));
   // Redis refuses such a value with null. A replica must not skip a write in silence.
   if (assignment.is_too_deep && call.is_replayed()) return documents::too_deep();
   if (!merges && call.size() == 4 && is_portable(change, assignment)) change.log_as_received();
@@ -196,28 +216,37 @@ Result<> set_or_merge(Call& call, bool merges) {
 Result<> json_set(Call& call) { return set_or_merge(call, false); }
 Result<> json_merge(Call& call) { return set_or_merge(call, true); }
 
-// As in Redis, all paths refer to the documents as they were before the command.
+// As in Redis, all paths refer to the documents as they were before the command. The triples of one
+// key are carried out together, so that its document is logged at most once.
 Result<> json_mset(Call& call) {
   if (call.size() % 3 != 1) return wrong_arity(call);
+  struct Triples {
+    std::vector<std::size_t> numbers;
+    std::size_t added_bytes = 0;
+  };
+  Change change(call);
   std::vector<Assignment> assignments;
-  std::map<Bytes, std::size_t> added_by_key;
+  std::map<Bytes, Triples> by_key;
   bool are_portable = true;
   for (std::size_t i = 0; i < call.keys.size(); ++i) {
-    Change change(call, i);
-    TRY(Assignment its, prepare(call, change, 3 * i + 2, {}));
-    TRY_DO(change.check_size(added_by_key[call.key(i).text] += its.added_bytes, its.removed_bytes));
+    TRY(Assignment its, prepare(call, change, i, {}));
+    Triples& triples = by_key[call.key(i).text];
+    triples.numbers.push_back(i);
+    TRY_DO(check_growth(change, its, triples.added_bytes += its.added_bytes));
     if (its.is_too_deep) return documents::too_deep();
     are_portable &= is_portable(change, its);
     assignments.push_back(std::move(its));
   }
-  for (std::size_t i = 0; i < assignments.size(); ++i) {
-    Change change(call, i);
-    CHECK(change.open().has_value());
-    if (are_portable) change.log_as_received();
-    for (Match& match : assignments[i].matches)
-      match.value = value_at(change.root(), match.location);
-    carry_out(change, assignments[i], false);
-    change.finish(call.spec.name);
+  if (are_portable) change.log_as_received();
+  for (const store::Key& key : call.keys) {
+    std::size_t placed = 0;
+    for (const std::size_t i : std::exchange(by_key[key.text].numbers, {})) {
+      CHECK(change.open(i).has_value());
+      for (Match& match : assignments[i].matches)
+        match.value = value_at(change.root(), match.location());
+      placed += carry_out(change, assignments[i], false) ? 1 : 0;
+    }
+    change.finish(call.spec.name, placed);
   }
   call.reply.ok();
   return {};
@@ -229,11 +258,12 @@ Result<> json_del(Call& call) {
   TRY(const Path path, path_arg(call, 2));
   std::int64_t deleted = change.root() && path.is_root() ? 1 : 0;
   if (change.root() && !path.is_root()) {
-    TRY(Matches matches, Selector(change.root()).locate(path.segments));
+    TRY(Matches matches, change.locate(path));
     json_path::keep_outermost(matches);
+    TRY_DO(change.allowance().claim_edits(matches, {.bytes = call.key().text.size()}));
     for (const Match& match : matches) {
       if (!change.current(match)) continue;
-      change.remove(match.location);
+      change.remove(match.location());
       ++deleted;
     }
   }
@@ -249,14 +279,15 @@ Result<> json_clear(Call& call) {
   TRY_DO(change.open());
   TRY(const Path path, path_arg(call, 2));
   if (!change.root()) return no_such_document();
-  TRY(const Matches matches, Selector(change.root()).locate(path.segments));
+  TRY(const Matches matches, change.locate(path));
+  TRY_DO(change.allowance().claim_edits(matches, {.bytes = call.key().text.size()}));
   std::int64_t cleared = 0;
   for (const Match& match : matches) {
     const Value value = change.current(match);
     if (value && value.is_container() && value.count() > 0)
-      change.replace(match.location, Scalar::empty(value.kind()).value());
+      change.replace(match.location(), Scalar::empty(value.kind()).value());
     else if (value && value.is(Kind::number) && value.real() != 0)
-      change.replace(match.location, Scalar::integer(0).value());
+      change.replace(match.location(), Scalar::integer(0).value());
     else
       continue;
     ++cleared;

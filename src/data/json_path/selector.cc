@@ -29,6 +29,17 @@ std::optional<std::uint64_t> index_in(Value step) {
   return parse_unsigned(step.spelling());
 }
 
+bool is_changed_before(Bytes a, Bytes b) {
+  while (!a.empty() && !b.empty()) {
+    const Value first = documents::take_step(a), second = documents::take_step(b);
+    if (first.bytes() == second.bytes()) continue;
+    const std::optional<std::uint64_t> i = index_in(first), j = index_in(second);
+    if (i == j) return order_of(first, second) < 0;
+    return i && j ? *i > *j : !i;
+  }
+  return !a.empty();
+}
+
 }  // namespace
 
 std::size_t clamp_index(std::int64_t index, std::size_t count) {
@@ -37,9 +48,12 @@ std::size_t clamp_index(std::int64_t index, std::size_t count) {
       std::clamp<std::int64_t>(index < 0 ? index + end : index, 0, end));
 }
 
-Result<Matches> Selector::run(Rest segments, bool locates) {
-  Search search{root_, locates, kMatchWork};
+Result<Matches> Selector::run(Rest segments, Trails* trails) {
+  Search search{root_, trails, kMatchWork};
   visit(search, root_, segments);
+  if (trails != nullptr && trails->is_full())
+    return fail(Errc::oom,
+                "the matches of the path need too much memory; change fewer values at a time");
   if (work_ == 0)
     return fail(
         "the path needs too much work for this document; use fewer '..', unions or filters, or "
@@ -47,13 +61,25 @@ Result<Matches> Selector::run(Rest segments, bool locates) {
   return std::move(search.matches);
 }
 
+Trail Selector::trail_of(Step* step, Trails& trails) {
+  if (step == nullptr) return {};
+  if (step->trail.is_root())
+    step->trail = trails.extend(trail_of(step->previous, trails), step->encoded);
+  return step->trail;
+}
+
+void Selector::add_match(Search& search, Value value) {
+  if (search.matches.size() == matches_max_) work_ = 0;
+  Step* const step = search.last_step;
+  if (!spend(search.work_per_match + (step != nullptr ? step->location_bytes / 4 : 0))) return;
+  if (search.trails == nullptr) return search.matches.push_back({value, {}});
+  search.matches.push_back({value, trail_of(step, *search.trails)});
+  search.trails->count(sizeof(Match));
+  if (search.trails->is_full()) work_ = 0;
+}
+
 void Selector::visit(Search& search, Value value, Rest rest) {
-  if (rest.empty()) {
-    if (search.matches.size() == matches_max_) work_ = 0;
-    if (spend(search.work_per_match + search.location.size() / 4))
-      search.matches.push_back({value, search.location});
-    return;
-  }
+  if (rest.empty()) return add_match(search, value);
   if (!spend(1) || !value.is_container()) return;
   const std::size_t alternatives = rest[0].alternatives;
   for (const Segment& segment : rest.first(alternatives))
@@ -63,11 +89,14 @@ void Selector::visit(Search& search, Value value, Rest rest) {
 
 void Selector::enter(Search& search, const Item& item, Rest rest) {
   if (!item.value) return;
-  if (!search.locates) return visit(search, item.value, rest);
-  const std::size_t size = search.location.size();
-  documents::append_step(search.location, item);
-  if (spend((search.location.size() - size) / kBytesPerWork)) visit(search, item.value, rest);
-  search.location.resize(size);
+  if (search.trails == nullptr) return visit(search, item.value, rest);
+  const documents::Scalar index = documents::Scalar::natural(item.position);
+  const Bytes encoded = item.name ? item.name.bytes() : index.value().bytes();
+  Step step{encoded, search.last_step, encoded.size()};
+  if (step.previous != nullptr) step.location_bytes += step.previous->location_bytes;
+  search.last_step = &step;
+  if (spend(encoded.size() / kBytesPerWork)) visit(search, item.value, rest);
+  search.last_step = step.previous;
 }
 
 void Selector::choose(Search& search, Value container, const Segment& segment, Rest rest) {
@@ -169,26 +198,41 @@ const std::optional<Pattern>& Selector::pattern_in(Value string) {
   return known->second;
 }
 
-bool is_changed_before(Bytes a, Bytes b) {
-  while (!a.empty() && !b.empty()) {
-    const Value first = documents::take_step(a), second = documents::take_step(b);
-    if (first.bytes() == second.bytes()) continue;
-    const std::optional<std::uint64_t> i = index_in(first), j = index_in(second);
-    if (i == j) return order_of(first, second) < 0;
-    return i && j ? *i > *j : !i;
+// A value is identified by its address, because no piece is twice part of a document.
+Repeats::Repeats(const Matches& matches) {
+  if (matches.size() < 2) return;
+  std::vector<std::uint32_t> order;
+  order.reserve(matches.size());
+  for (std::uint32_t i = 0; i < matches.size(); ++i)
+    if (matches[i].value) order.push_back(i);
+  const auto address = [&](std::uint32_t i) { return matches[i].value.data(); };
+  std::ranges::stable_sort(order, {}, address);
+  for (std::size_t i = 1; i < order.size(); ++i) {
+    if (address(order[i - 1]) != address(order[i])) continue;
+    earlier_.resize(matches.size(), kNone);
+    earlier_[order[i]] = order[i - 1];
   }
-  return !a.empty();
+}
+
+bool ChangeOrder::operator()(Trail a, Trail b) {
+  if (!a.is_root() && !b.is_root() && a.parent() == b.parent())
+    return is_changed_before(a.last_step().bytes(), b.last_step().bytes());
+  a.write_location(first_);
+  b.write_location(second_);
+  return is_changed_before(first_, second_);
 }
 
 void keep_outermost(Matches& matches) {
   if (matches.size() < 2) return;
-  std::ranges::sort(matches, is_changed_before, &Match::location);
-  Bytes outer = matches.back().location;
+  ChangeOrder order;
+  std::ranges::sort(matches, std::ref(order), &Match::trail);
+  documents::Location outer = matches.back().location(), location;
   for (auto match = matches.rbegin(); match != matches.rend(); ++match) {
-    if (match->location.size() > outer.size() && match->location.starts_with(outer))
+    match->trail.write_location(location);
+    if (location.size() > outer.size() && location.starts_with(outer))
       match->value = {};
     else
-      outer = match->location;
+      outer.swap(location);
   }
   std::erase_if(matches, [](const Match& match) { return !match.value; });
 }

@@ -6,12 +6,14 @@
 //              but not for a path whose cost multiplies, such as $..*..*..* on a deep document.
 // Invariants   Work does not depend on time, or on how the document lies in memory.
 // Threads      None.
-// Failure      When the work is used up, the result is an error, and never a part of the matches.
+// Failure      When the work is used up or the trails are full, the result is an error, and never a
+//              part of the matches.
 #pragma once
 
 #include <map>
 
 #include "data/json_path/path.h"
+#include "data/json_path/trail.h"
 
 namespace banyan::json_path {
 
@@ -21,7 +23,13 @@ inline constexpr std::size_t kExtraMatchesMax = 250'000;
 
 struct Match {
   documents::Value value;
-  documents::Location location;  // only from locate()
+  Trail trail;  // only from locate()
+
+  documents::Location location() const {
+    documents::Location location;
+    trail.write_location(location);
+    return location;
+  }
 };
 using Matches = std::vector<Match>;
 
@@ -34,8 +42,8 @@ class Selector {
         work_(kWorkAllowed + kWorkPerByte * root.text_size()),
         matches_max_(kExtraMatchesMax + root.text_size() / 2) {}
 
-  Result<Matches> select(Rest segments) { return run(segments, false); }
-  Result<Matches> locate(Rest segments) { return run(segments, true); }
+  Result<Matches> select(Rest segments) { return run(segments, nullptr); }
+  Result<Matches> locate(Rest segments, Trails& trails) { return run(segments, &trails); }
 
   // Returns true if a filter has compared two numbers that a server would order differently if it
   // compared only signed integers exactly, and all other numbers as doubles.
@@ -43,16 +51,25 @@ class Selector {
 
  private:
   using Value = documents::Value;
+  // A step of the location that is being visited. It gets a trail when it has led to a match.
+  struct Step {
+    Bytes encoded;
+    Step* previous;
+    std::size_t location_bytes;
+    Trail trail = {};
+  };
   // The evaluation of a path, or of an operand in a filter.
   struct Search {
     Value root;
-    bool locates = false;
+    Trails* trails = nullptr;  // null if no locations are wanted
     std::size_t work_per_match = 1;
-    documents::Location location = {};
+    Step* last_step = nullptr;
     Matches matches = {};
   };
 
-  Result<Matches> run(Rest segments, bool locates);
+  Result<Matches> run(Rest segments, Trails* trails);
+  static Trail trail_of(Step* step, Trails& trails);
+  void add_match(Search& search, Value value);
   bool spend(std::size_t work) {
     work_ -= std::min(work, work_);
     return work_ > 0;
@@ -75,9 +92,34 @@ class Selector {
 // A negative index counts from the end. The result is limited to the range from 0 to `count`.
 std::size_t clamp_index(std::int64_t index, std::size_t count);
 
+// Finds the matches that repeat an earlier one, as those of [0,0] do. The document must not have
+// changed since the matches were found.
+class Repeats {
+ public:
+  explicit Repeats(const Matches& matches);
+
+  // Returns the number of the nearest earlier match of the same value.
+  std::optional<std::size_t> before(std::size_t match) const {
+    if (earlier_.empty() || earlier_[match] == kNone) return std::nullopt;
+    return earlier_[match];
+  }
+  bool exist() const { return !earlier_.empty(); }
+
+ private:
+  static constexpr std::uint32_t kNone = UINT32_MAX;
+
+  std::vector<std::uint32_t> earlier_;
+};
+
 // Compares locations in the order in which Redis changes them, so that no change moves a later
 // one: descendants precede their ancestors, and higher indexes precede lower ones.
-bool is_changed_before(Bytes a, Bytes b);
+class ChangeOrder {
+ public:
+  bool operator()(Trail a, Trail b);
+
+ private:
+  documents::Location first_, second_;  // kept for their memory, so pass the order by reference
+};
 // Puts the matches into that order, and removes those that lie within others.
 void keep_outermost(Matches& matches);
 

@@ -18,11 +18,12 @@ std::string found(Bytes text, Bytes json = kShop) {
   const documents::Document document = *documents::Parser({1, 2}).parse(json);
   const Result<Path> path = parse_path(text);
   if (!path) return path.error().describe();
-  const Result<Matches> matches = Selector(document.root()).locate(path->segments);
+  Trails trails;
+  const Result<Matches> matches = Selector(document.root()).locate(path->segments, trails);
   if (!matches) return matches.error().describe();
   std::string all;
   for (const Match& match : *matches) {
-    EXPECT_EQ(value_at(document.root(), match.location).data(), match.value.data());
+    EXPECT_EQ(value_at(document.root(), match.location()).data(), match.value.data());
     all += (all.empty() ? "" : " ") + json_of(match.value);
   }
   return all;
@@ -132,6 +133,30 @@ TEST(JsonPath, ordinary_expressions_can_search_a_whole_document) {
     EXPECT_EQ(found(path, strings), "\"éx\"");
   EXPECT_TRUE(
       found("$[?@=~'" + repeated("[ab]{999}c?", 9) + "']", strings).contains("too much work"));
+}
+
+TEST(JsonPath, the_memory_of_a_match_does_not_depend_on_the_length_of_its_location) {
+  const std::string name = repeated("n", 500);
+  const documents::Document document =
+      *documents::Parser({1, 2}).parse("{\"" + name + "\":[" + repeated("0,", 999) + "0]}");
+  const auto locate = [&](std::size_t bytes_max) {
+    Trails trails;
+    trails.set_limit(bytes_max);
+    return Selector(document.root()).locate(parse_path("$.*.*")->segments, trails);
+  };
+  EXPECT_EQ(locate(30'000).value().size(), 1000U);
+  EXPECT_TRUE(locate(20'000).error().describe().contains("too much memory"));
+}
+
+TEST(JsonPath, a_repeat_names_the_nearest_earlier_match_of_its_value) {
+  const documents::Document document = *documents::Parser({1, 2}).parse("[7,7,7]");
+  const auto repeats_of = [&](Bytes path) {
+    return Repeats(*Selector(document.root()).select(parse_path(path)->segments));
+  };
+  EXPECT_FALSE(repeats_of("$.*").exist());
+  const Repeats repeats = repeats_of("$[2,0,2,1,-1,0]");
+  const std::optional<std::size_t> expected[] = {{}, {}, 0, {}, 2, 1};
+  for (std::size_t i = 0; i < std::size(expected); ++i) EXPECT_EQ(repeats.before(i), expected[i]);
 }
 
 TEST(JsonPath, a_path_has_limits) {
