@@ -1,5 +1,6 @@
 #include "commands/collections/hash_access.h"
 
+#include "commands/effect_batch.h"
 #include "resp/by_server.h"
 
 namespace banyan::collections {
@@ -28,12 +29,30 @@ static void erase_if_all_expired(Database& db, const Key& key) {
   (void)erase_if_empty(db, key);
 }
 
-// The field must still be in the hash.
-static void log_expiry(const Database& db, const Entry& entry, Bytes field) {
-  Context& context = db.context();
-  if (context.site != nullptr) context.site->before_expiry(context, db.number(), entry, field);
-  context.effects.before({resp::by_server("HDEL"), entry.key(), field});
-}
+namespace {
+
+// Logs the HDEL of expired fields. An active site logs a note before each, so it cannot batch them.
+class ExpiryLog {
+ public:
+  ExpiryLog(const Database& db, const Entry& entry)
+      : db_(db), entry_(entry), fields_(db.context().effects) {}
+
+  // The field must still be in the hash.
+  void add(Bytes field) {
+    Context& context = db_.context();
+    if (context.site != nullptr) context.site->before_expiry(context, db_.number(), entry_, field);
+    fields_.add(field);
+    if (context.site != nullptr || fields_.is_full(entry_.key().size())) flush();
+  }
+  void flush() { fields_.log_before({resp::by_server("HDEL"), entry_.key()}); }
+
+ private:
+  const Database& db_;
+  const Entry& entry_;
+  EffectBatch fields_;
+};
+
+}  // namespace
 
 std::optional<HashField> live_field(Call& call, const Entry* entry, Bytes field, HashRoom& room) {
   if (entry == nullptr) return std::nullopt;
@@ -60,12 +79,14 @@ bool drop_over_fields(Call& call, const Entry& entry, std::span<const Bytes> wor
   {
     Entry* const changed = call.db.writable(call.db.place(key));
     HashEdit hash(call.db, key, changed);
+    ExpiryLog log(call.db, *changed);
     std::erase_if(over, [&](Bytes field) {
       HashRoom room;
       if (!HashView(changed->body()).find(field, room)) return true;  // it was named twice
-      log_expiry(call.db, *changed, field);
+      log.add(field);
       return !hash->erase(field);
     });
+    log.flush();
   }
   context.counters.expired_fields += over.size();
   call.db.notify(key, EventKind::hash, "hexpired");
@@ -81,11 +102,13 @@ std::size_t expire_fields(Database& db, const Key& key, std::size_t count) {
   std::size_t expired = 0;
   std::vector<std::string> told;
   Entry* const entry = db.writable(place);
+  ExpiryLog log(db, *entry);
   HashEdit(db, key, entry)->expire(context.now, count, [&](Bytes field) {
-    log_expiry(db, *entry, field);
+    log.add(field);
     ++expired;
     if (context.tells_fields) told.emplace_back(field);
   });
+  log.flush();
   if (expired == 0) return 0;
   context.counters.expired_fields += expired;
   db.notify(key, EventKind::hash, "hexpired");

@@ -1,4 +1,5 @@
 // Commands that read or write fields and their expiry in one: HGETDEL, HGETEX, HSETEX.
+#include <map>
 #include <set>
 
 #include "commands/collections/hash_fields.h"
@@ -191,11 +192,13 @@ void log_setex(Call& call, const SetexOptions& options) {
     return log_expiry(call, options.lifetime.at, fields);
   if (options.lifetime.kind != Lifetime::Kind::keep) return;
   const Entry* entry = call.db.peek(call.key());
-  for (const Bytes& field : fields) {
+  std::map<UnixMs, std::vector<Bytes>> by_expiry;
+  for (const Bytes field : fields) {
     HashRoom room;
     const auto found = HashView(entry->body()).find(field, room);
-    if (found->expiry != kNoExpiry) log_expiry(call, found->expiry, {&field, 1});
+    if (found->expiry != kNoExpiry) by_expiry[found->expiry].push_back(field);
   }
+  for (const auto& [expiry, its_fields] : by_expiry) log_expiry(call, expiry, its_fields);
 }
 
 Result<> set_pairs(Call& call, const SetexOptions& options) {

@@ -6,6 +6,7 @@
 #include "commands/collections/families.h"
 #include "commands/collections/sets.h"
 #include "commands/drawn_reply.h"
+#include "commands/effect_batch.h"
 
 namespace banyan::collections {
 
@@ -42,34 +43,21 @@ class Sampler {
 // Replies members that are popped, and logs them as SREM, so many in a command.
 class Popped {
  public:
-  explicit Popped(Call& call) : call_(call) {}
+  explicit Popped(Call& call) : call_(call), members_(call.effects()) {}
 
   void add(const SetMember& member) {
     reply_member(call_.reply, member);
     IntegerText room;
-    text_ += member.as_text(room);
-    ends_.push_back(text_.size());
-    if (ends_.size() == kBatch) log();
+    members_.add(member.as_text(room));
+    if (members_.size() >= kBatch && members_.is_full(call_.key().text.size())) log();
   }
-  void log() {
-    if (ends_.empty()) return;
-    std::vector<Bytes> words = {"SREM", call_.key().text};
-    std::size_t begin = 0;
-    for (const std::size_t end : ends_) {
-      words.push_back(Bytes(text_).substr(begin, end - begin));
-      begin = end;
-    }
-    call_.effects().instead(std::span<const Bytes>(words));
-    text_.clear();
-    ends_.clear();
-  }
+  void log() { members_.log({"SREM", call_.key().text}); }
 
  private:
   static constexpr std::size_t kBatch = 1024;
 
   Call& call_;
-  std::string text_;
-  std::vector<std::size_t> ends_;
+  EffectBatch members_;
 };
 
 Result<> pop_one(Call& call) {

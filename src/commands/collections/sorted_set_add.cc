@@ -1,6 +1,7 @@
 // ZADD and ZINCRBY.
 #include "commands/collections/sorted_set_handlers.h"
 #include "commands/collections/sorted_set_support.h"
+#include "commands/effect_batch.h"
 
 namespace banyan::collections {
 
@@ -81,6 +82,8 @@ Result<double> check_pairs(const Call& call, std::size_t first_score) {
 Result<Totals> add_all(Call& call, SortedSet& set, const AddWords& words, double score) {
   const values::EncodingLimits& limits = call.db.context().limits;
   Totals totals;
+  commands::EffectBatch pairs(call.effects());
+  const Bytes logged_name = words.options.increment ? "ZINCRBY" : "ZADD";
   for (std::size_t i = words.first_score; i < call.size(); i += 2) {
     if (i != words.first_score) {
       TRY(score, score_arg(call, i));
@@ -92,10 +95,12 @@ Result<Totals> add_all(Call& call, SortedSet& set, const AddWords& words, double
     if (added.what == What::refused) continue;
     totals.score = added.score;
     // Other sites may have other scores: the options are judged here.
-    if (call.db.context().site != nullptr && words.first_score > 2)
-      call.effects().instead({words.options.increment ? "ZINCRBY" : "ZADD", call.key().text,
-                              call.arg(i), call.arg(i + 1)});
+    if (call.db.context().site == nullptr || words.first_score == 2) continue;
+    pairs.add(call.arg(i));
+    pairs.add(call.arg(i + 1));
+    if (pairs.is_full(call.key().text.size())) pairs.log({logged_name, call.key().text});
   }
+  if (pairs.size() > 0) pairs.log({logged_name, call.key().text});
   return totals;
 }
 

@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "base/size.h"
+#include "commands/effect_batch.h"
 #include "commands/keys/families.h"
 #include "commands/keys/sort_elements.h"
 #include "commands/keys/sort_pattern.h"
@@ -171,11 +172,15 @@ void store_values(Call& call, SortOptions& options, const SortElements& elements
   }
   Entry* entry = Entry::make_collection(target.text, Type::list);
   values::List list(entry->body(), call.db.context().limits);
+  commands::EffectBatch pushed(call.effects());
   for_each_value(call, options, elements, order, [&](std::optional<Bytes> value) {
     const Bytes text = value.value_or(Bytes());
     list.push(encodings::ListEnd::tail, {&text, 1});
-    if (options.logs_result) call.effects().instead({"RPUSH", target.text, text});
+    if (!options.logs_result) return;
+    pushed.add(text);
+    if (pushed.is_full(target.text.size())) pushed.log({"RPUSH", target.text});
   });
+  pushed.log({"RPUSH", target.text});
   const std::size_t size = list.size();
   call.db.put(target, entry);
   call.db.changed(target, EventKind::list, "sortstore");

@@ -97,17 +97,19 @@ struct Claiming {
   const StreamValue& stream;
   GroupName name;
   StreamGroup& group;
+  PendingLog log;
 };
 
 Result<Claiming> open_group(Call& call, const Database::Place& place) {
   if (!place || !Stream::of(place.entry()->body()).find_group(call.arg(2)))
     return no_such_group(call.key().text, call.arg(2));
   StreamValue& stream = Stream::of(call.db.writable(place)->body());
-  return Claiming{stream, {call.key(), call.arg(2)}, *stream.find_group(call.arg(2))};
+  const GroupName name{call.key(), call.arg(2)};
+  StreamGroup& group = *stream.find_group(name.group);
+  return Claiming{stream, name, group, {call, name, group}};
 }
 
-void give(Call& call, const Claiming& from, const Claim& claim, StreamId id,
-          StreamConsumer& consumer) {
+void give(Call& call, Claiming& from, const Claim& claim, StreamId id, StreamConsumer& consumer) {
   StreamPending& pending = from.group.assign(id, consumer);
   from.group.stamp(pending, claim.delivered.value_or(call.now()));
   if (claim.deliveries)
@@ -115,17 +117,16 @@ void give(Call& call, const Claiming& from, const Claim& claim, StreamId id,
   else if (!claim.just_id)
     pending.count_delivery();
   consumer.active = call.now();
-  log_claim(call, from.name, from.group, pending);
+  from.log.claim(pending);
 }
 
 // The entry was deleted from the stream, so it is not pending any more.
-void drop(Call& call, const Claiming& from, const StreamPending& pending) {
+void drop(Call& call, Claiming& from, const StreamPending& pending) {
   if (from.group.is_released(pending)) {
     call.effects().changed();
-    call.effects().instead(
-        {"XACK", from.name.key.text, from.name.group, values::StreamIdText(pending.id).text()});
+    from.log.acknowledge(pending.id);
   } else {
-    log_claim(call, from.name, from.group, pending);
+    from.log.claim(pending);
   }
   from.group.acknowledge(pending.id);
 }
@@ -138,7 +139,7 @@ void reply_claimed(Call& call, const StreamValue& stream, const std::vector<Stre
 }
 
 // True when the entry now belongs to `consumer`.
-bool claim_one(Call& call, const Claiming& from, const Claim& claim, StreamId id,
+bool claim_one(Call& call, Claiming& from, const Claim& claim, StreamId id,
                StreamConsumer& consumer) {
   StreamPending* pending = from.group.find_pending(id);
   if (!from.stream.contains(id)) {
@@ -159,7 +160,7 @@ bool claim_one(Call& call, const Claiming& from, const Claim& claim, StreamId id
 
 Result<> xclaim(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), Type::stream));
-  TRY(const Claiming from, open_group(call, place));
+  TRY(Claiming from, open_group(call, place));
   Claim claim;
   TRY(claim.idle_ms_min, idle_arg(call, "Invalid min-idle-time argument for XCLAIM"));
   std::vector<StreamId> ids = leading_ids(call);
@@ -171,6 +172,7 @@ Result<> xclaim(Call& call) {
   StreamConsumer& consumer = seen_consumer(call, from.name, from.group, call.arg(3));
   const std::uint64_t dirty = call.effects().dirty();
   std::erase_if(ids, [&](StreamId id) { return !claim_one(call, from, claim, id, consumer); });
+  from.log.flush();
   // A claim says it in passing.
   if (is_ahead && call.effects().dirty() == dirty) log_group_id(call, from.name, from.group);
   reply_claimed(call, from.stream, ids, claim.just_id);
@@ -210,7 +212,7 @@ struct AutoClaimed {
   StreamId next;  // 0-0: the end was reached
 };
 
-AutoClaimed claim_idle(Call& call, const Claiming& from, const AutoClaim& options,
+AutoClaimed claim_idle(Call& call, Claiming& from, const AutoClaim& options,
                        StreamConsumer& consumer) {
   AutoClaimed result;
   const auto& pending = from.group.pending();
@@ -243,11 +245,12 @@ AutoClaimed claim_idle(Call& call, const Claiming& from, const AutoClaim& option
 Result<> xautoclaim(Call& call) {
   TRY(const AutoClaim options, parse_xautoclaim(call));
   TRY(const Database::Place place, call.db.place(call.key(), Type::stream));
-  TRY(const Claiming from, open_group(call, place));
+  TRY(Claiming from, open_group(call, place));
 
   call.effects().nothing();  // but for what is logged below
   StreamConsumer& consumer = seen_consumer(call, from.name, from.group, call.arg(3));
   const AutoClaimed result = claim_idle(call, from, options, consumer);
+  from.log.flush();
   call.reply.array(3);
   reply_id(call, result.next);
   reply_claimed(call, from.stream, result.claimed, options.claim.just_id);

@@ -246,12 +246,13 @@ void reply_history(Call& call, const GroupRead& read, const StreamConsumer& cons
   call.reply.end_array(array, count);
 }
 
-void deliver(Call& call, const GroupRead& read, StreamConsumer& consumer, StreamId id) {
+const StreamPending& deliver(Call& call, const GroupRead& read, StreamConsumer& consumer,
+                             StreamId id) {
   StreamPending& pending = read.group.assign(id, consumer);
   read.group.stamp(pending, call.now());
   pending.deliveries = 1;
   consumer.active = call.now();
-  log_claim(call, read.name, read.group, pending);
+  return pending;
 }
 
 // With CLAIM, an entry comes with its idle time and the number of its earlier deliveries.
@@ -289,14 +290,14 @@ std::vector<StreamId> idle_entries(const Call& call, const GroupRead& read,
   return ids;
 }
 
-void reply_idle(Call& call, const GroupRead& read, const ReadOptions& options,
-                StreamConsumer& consumer, StreamId id) {
+const StreamPending& reply_idle(Call& call, const GroupRead& read, const ReadOptions& options,
+                                StreamConsumer& consumer, StreamId id) {
   StreamPending& pending = read.group.assign(id, consumer);
   reply_delivery_of(call, read, options, id, &pending);
   read.group.stamp(pending, call.now());
   pending.count_delivery();
   consumer.active = call.now();
-  log_claim(call, read.name, read.group, pending);
+  return pending;
 }
 
 // The first entry that waits for the group as a late one.
@@ -312,23 +313,26 @@ std::optional<StreamId> first_late(const Call& call, const GroupRead& read) {
 
 std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& options,
                        StreamConsumer& consumer, std::size_t count) {
+  PendingLog log(call, read.name, read.group);
   for (; options.count == 0 || count < options.count; ++count) {
     const std::optional<StreamId> id = first_late(call, read);
     if (!id || consumer.name == kLateConsumer) break;
     reply_delivery_of(call, read, options, *id, nullptr);
-    deliver(call, read, consumer, *id);
+    log.claim(deliver(call, read, consumer, *id));
     if (!options.no_ack) continue;
     read.group.acknowledge(*id);
-    call.effects().instead(
-        {"XACK", read.name.key.text, read.name.group, values::StreamIdText(*id).text()});
+    log.acknowledge(*id);
   }
+  log.flush();
   return count;
 }
 
 void reply_new(Call& call, const GroupRead& read, const ReadOptions& options,
                StreamConsumer& consumer, std::span<const StreamId> idle) {
   const auto array = call.reply.begin_array();
-  for (const StreamId id : idle) reply_idle(call, read, options, consumer, id);
+  PendingLog log(call, read.name, read.group);
+  for (const StreamId id : idle) log.claim(reply_idle(call, read, options, consumer, id));
+  log.flush();
   std::size_t count = reply_late(call, read, options, consumer, idle.size());
   StreamReader reader(read.stream, read.group.last_id.next().value_or(kStreamIdMax), kStreamIdMax);
   while ((options.count == 0 || count < options.count) && reader.next() &&
@@ -336,9 +340,10 @@ void reply_new(Call& call, const GroupRead& read, const ReadOptions& options,
     const StreamId id = reader.entry().id;
     read.stream.note_delivery(read.group, id);
     reply_delivery(call, options, reader.entry(), nullptr);
-    if (!options.no_ack) deliver(call, read, consumer, id);
+    if (!options.no_ack) log.claim(deliver(call, read, consumer, id));
     ++count;
   }
+  log.flush();
   call.reply.end_array(array, count);
   // The claims say where the group is, but not how many entries it has read.
   log_group_id(call, read.name, read.group);

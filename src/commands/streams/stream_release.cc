@@ -5,6 +5,7 @@
 
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
+#include "commands/streams/stream_log.h"
 #include "commands/streams/stream_marks.h"
 #include "data/values/stream.h"
 
@@ -71,17 +72,17 @@ Result<> xnack(Call& call) {
   values::StreamValue& stream = values::Stream::of(entry.body());
   values::StreamGroup& group = *stream.find_group(call.arg(2));
   std::int64_t released = 0;
+  PendingLog log(call, {call.key(), call.arg(2)}, group);
   for (const StreamId id : release.ids) {
     if (group.find_pending(id) == nullptr && !(release.force && stream.contains(id))) continue;
     mark_released(call, entry);
     values::StreamPending& pending = group.release(id);
     if (release.is_silent && pending.deliveries > 0) --pending.deliveries;
     pending.deliveries = release.deliveries.value_or(pending.deliveries);
-    call.effects().instead({"XNACK", call.key().text, call.arg(2), "FAIL", "IDS", "1",
-                            values::StreamIdText(id).text(), "RETRYCOUNT",
-                            std::to_string(pending.deliveries), "FORCE"});
+    log.release(pending);
     ++released;
   }
+  log.flush();
   if (released > 0) call.db.changed_quietly(call.key());  // for those who wait with CLAIM
   call.reply.integer(released);
   return {};
