@@ -1,6 +1,6 @@
 // Numbers and times as people read them. What is not known is a dash, never 0.
 
-const UNKNOWN = "–";
+export const UNKNOWN = "–";
 
 // Of servers: what is no text comes as hex.
 export type Bytes = string | { hex: string };

@@ -24,7 +24,7 @@ interface Home {
 interface Page {
   type: string;
   ttl_ms: number;
-  size: number;
+  size: number | null; // null: the type does not tell it
   bytes: number | null;
   next: string;
   elements: Element[];
@@ -111,22 +111,29 @@ function ExpiryForm({ change, close }: { change: Change; close: () => void }) {
   );
 }
 
-// A key that the user has not seen in full is deleted only after its size has been typed.
+// A key that the user has not seen in full is deleted only after its size has been typed, or a word
+// if the size is unknown.
 function DeleteForm({ page, change, close }: { page: Page; change: Change; close: () => void }) {
   const [typed, setTyped] = useState("");
   const [error, setError] = useState<Error | null>(null);
-  const isLarge = page.version === "" || page.elements.some((element) => element.version === "");
+  const isLarge =
+    page.version === "" ||
+    !TYPES.includes(page.type) ||
+    page.elements.some((element) => element.version === "");
+  const { size, version } = page;
+  const confirmation = `${size ?? "delete"}`;
+  const content = size === null ? "an unknown number of elements" : text.sizeOf(page.type, size);
   const remove = (seen: object) =>
     void change("delete", { careful, ...seen }).then(close, setError);
   const hasChanged = error instanceof Refusal && error.message.includes("has changed");
   return (
     <div class="editor" role="group" aria-label="Delete">
-      <p>{`The key has ${text.sizeOf(page.type, page.size)}. Deleting it cannot be undone.`}</p>
+      <p>{`The key has ${content}. Deleting it cannot be undone.`}</p>
       {error && <p role="alert">{error.message}</p>}
       <div class="toolbar">
         {isLarge && (
           <label class="field">
-            {`Type ${page.size} to confirm`}
+            {`Type ${confirmation} to confirm`}
             <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
           </label>
         )}
@@ -134,8 +141,8 @@ function DeleteForm({ page, change, close }: { page: Page; change: Change; close
         <button
           type="button"
           class="danger"
-          disabled={hasChanged || (isLarge && typed !== `${page.size}`)}
-          onClick={() => remove({ size: page.size, version: page.version })}
+          disabled={hasChanged || (isLarge && typed !== confirmation)}
+          onClick={() => remove({ size: size ?? undefined, version })}
         >
           Delete the key
         </button>
@@ -150,8 +157,9 @@ function DeleteForm({ page, change, close }: { page: Page; change: Change; close
 }
 
 function KeyFacts({ page, readAt }: { page: Page; readAt: number }) {
+  const count = page.size === null ? text.UNKNOWN : exactly(page.size);
   const facts: [string, string][] = [
-    page.type === "string" ? ["Length", text.bytes(page.size)] : ["Elements", exactly(page.size)],
+    page.type === "string" ? ["Length", text.bytes(page.size)] : ["Elements", count],
     ["Memory", text.bytes(page.bytes)],
     ["Expires", page.ttl_ms < 0 ? "never" : `in ${text.span(page.ttl_ms)}`],
     ["Read at", text.clock(readAt)],
@@ -253,19 +261,21 @@ function Warnings({ page, pages }: BodyProps) {
       </Warning>
     );
   if (!page.needs_confirmation) return null;
+  const size = page.size ?? 0;
   return (
     <Warning read={() => void pages.read(page.next, 1)}>
-      {page.type === DOCUMENT && page.size > 1 ?
-        `Enter the path of a member, because all ${exactly(page.size)} names count as one element.`
+      {page.type === DOCUMENT && size > 1 ?
+        `Enter the path of a member, because all ${exactly(size)} names count as one element.`
       : `This key takes ${text.bytes(page.bytes)}, and may have very large elements.`}
     </Warning>
   );
 }
 
 function More({ page, pages }: BodyProps) {
+  const size = page.size ?? 0;
   return (
     <footer>
-      <span class="hint">{`${exactly(page.elements.length)} of ${exactly(page.size)} shown`}</span>
+      <span class="hint">{`${exactly(page.elements.length)} of ${exactly(size)} shown`}</span>
       <button type="button" class="push" onClick={() => void pages.read(page.next)}>More</button>
     </footer>
   );
@@ -279,7 +289,7 @@ function EditOrAdd({ page, edit }: { page: Page; edit: (element: Element) => voi
     return canEdit ? <Action role="edit" label="Edit" run={() => edit(first)} /> : null;
   }
   const isDocument = page.type === DOCUMENT;
-  if (isDocument ? page.size > 0 : !TYPES.includes(page.type)) return null;
+  if (isDocument ? page.size !== 0 : !TYPES.includes(page.type)) return null;
   const fresh = { ...FRESH, name: isDocument ? page.path : "" };
   return <Action role="edit" label="Add" run={() => edit(fresh)} />;
 }

@@ -26,6 +26,8 @@ bool has_type(const Value& value, Field::Type type) {
       return value.kind == Value::Kind::bulk;
     case Field::Type::number:
       return value.kind == Value::Kind::integer;
+    case Field::Type::number_or_null:
+      return value.kind == Value::Kind::integer || value.is_null();
     case Field::Type::texts:
       return value.kind == Value::Kind::array &&
              std::ranges::all_of(value.items,

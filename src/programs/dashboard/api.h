@@ -44,7 +44,7 @@ struct Call {
 };
 
 struct Field {
-  enum class Type : std::uint8_t { text, number, texts };
+  enum class Type : std::uint8_t { text, number, number_or_null, texts };
   const char* name;
   Type type;
   bool is_needed;

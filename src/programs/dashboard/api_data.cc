@@ -101,7 +101,7 @@ void read_key(const Call& call) {
     };
     call.reply({{"type", page->type},
                 {"ttl_ms", page->ttl_ms},
-                {"size", page->size},
+                {"size", page->is_size_known ? std::optional(page->size) : std::nullopt},
                 {"bytes", page->memory},
                 {"next", page->next},
                 {"elements", json::list(page->elements, write_row)},
@@ -239,7 +239,8 @@ std::optional<Home> record_change(const Call& call, Bytes action) {
 
 SeenKey seen_key_in(const Call& call) {
   SeenKey seen{.key = call.text("key"), .type = call.text("type")};
-  if (call.find("size") != nullptr) seen.size = call.number("size", 0);
+  if (const Value* const size = call.find("size"); size != nullptr && !size->is_null())
+    seen.size = size->integer;
   return seen;
 }
 
@@ -333,10 +334,11 @@ void settle_entry(const Call& call, Bytes action) {
              refuse_unless_done);
 }
 
-constexpr Field kType = {
-    "type", Type::text, true,
-    "string, hash, set, zset, list, stream, or ReJSON-RL for a JSON document."};
-constexpr Field kSize = {"size", Type::number, false, "If given, the key must have this size."};
+constexpr Field kType = {"type", Type::text, true,
+                         "The type as TYPE reports it. Only string, hash, set, zset, list, stream "
+                         "and ReJSON-RL, which is a JSON document, can be edited."};
+constexpr Field kSize = {"size", Type::number_or_null, false,
+                         "If this is a number, the key must have this size."};
 constexpr Field kConfirmed = {"confirmed", Type::number, false,
                               "With `careful`, 1 reads elements even if they may be huge."};
 constexpr Field kRead[] = {

@@ -17,6 +17,8 @@ void write_type(json::Writer& out, Field::Type type) {
       return out.object({{"$ref", kBytesSchema}});
     case Field::Type::number:
       return out.object({{"type", "integer"}});
+    case Field::Type::number_or_null:
+      return out.object({{"type", "integer"}, {"nullable", true}});
     case Field::Type::texts:
       return out.object({{"type", "array"}, {"items", object({{"$ref", kBytesSchema}})}});
   }

@@ -9,6 +9,7 @@
 #include <array>
 
 #include "base/check.h"
+#include "programs/dashboard/core/opaque_value.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -108,11 +109,22 @@ local size = redis.call('JSON.ARRLEN', KEYS[1], '$')[1] or
   redis.call('JSON.OBJLEN', KEYS[1], '$')[1]
 if (size or 1) ~= tonumber(ARGV[3]) then return 0 end
 )";
-  const Bytes more_checks = seen.size && seen.type == kDocumentType ? kCheckDocument : "";
+  constexpr Bytes kCheckOpaque = R"(
+local summary, size = ARGV[6] ~= '' and redis.call(ARGV[5], KEYS[1]) or {}
+for i = 1, #summary, 2 do
+  if (summary[i].ok or summary[i]) == ARGV[6] then size = summary[i + 1] end
+end
+if size ~= tonumber(ARGV[3]) then return 0 end
+)";
   const Bytes size_command = seen.size ? size_command_of(seen.type) : "";
+  Bytes more_checks;
+  if (seen.size && size_command.empty() && seen.type != "none")
+    more_checks = seen.type == kDocumentType ? kCheckDocument : kCheckOpaque;
+  const OpaqueType opaque = opaque_type(seen.type);
   return guarded_script(
       home, fmt::format("{}{}{} return 1", kCheck, more_checks, change), {seen.key},
-      {seen.type, std::string(size_command), std::to_string(seen.size.value_or(0)), argument});
+      {seen.type, std::string(size_command), std::to_string(seen.size.value_or(0)), argument,
+       std::string(opaque.summary_command), std::string(opaque.size_field)});
 }
 
 }  // namespace

@@ -61,6 +61,7 @@ struct SeenKey {
   std::optional<std::int64_t> size = {};  // none: the size is not checked
 };
 // These change the key if it still has the type and the size. The reply is 1 if it does, or else 0.
+// A value whose size cannot be known has none of the sizes that a caller may name.
 client::Words delete_key(const Home& home, const SeenKey& seen);
 client::Words expire_key(const Home& home, const SeenKey& seen, std::int64_t ttl_ms);  // -1: never
 

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <memory>
 
+#include "programs/dashboard/core/opaque_value.h"
 #include "programs/dashboard/core/read_limits.h"
 
 namespace banyan::dashboard {
@@ -86,7 +87,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
     if (memory_.by_many > 0) page_.memory = memory_.by_many;
     if (is_document()) return measure_document();
     const Bytes command = size_command_of(page_.type);
-    if (command.empty()) return finish();
+    if (command.empty()) return page_.type == "none" ? finish() : read_summary();
     ask({{std::string(command), key()}}, kAll, [this](Replies& size) {
       page_.size = size[0].integer;
       if (page_.type == "string") return read_string();
@@ -106,6 +107,31 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
       if (page_.size <= kStringBytesMax) element.version = version_of(element.value);
       finish();
     });
+  }
+
+  // ---- Opaque values. A user who may not run these commands can still see and delete the key.
+
+  void read_summary() {
+    OpaqueValue value{.type = opaque_type(page_.type), .memory = page_.memory};
+    if (value.type.summary_command.empty()) return read_content(value);
+    ask({{std::string(value.type.summary_command), key()}}, 0,
+        [this, value](Replies& replies) mutable {
+          value.summary = std::move(replies[0]);
+          read_content(value);
+        });
+  }
+
+  void read_content(const OpaqueValue& value) {
+    const std::optional<client::Words> command = value.content_command(key());
+    if (!command) return finish_opaque(value, {});
+    ask({*command}, 0, [this, value](Replies& replies) { finish_opaque(value, replies[0]); });
+  }
+
+  void finish_opaque(const OpaqueValue& value, const Value& content) {
+    page_.size = value.size().value_or(0);
+    page_.is_size_known = value.size().has_value();
+    page_.version = version_of(value.evidence(content));
+    on_page_(std::move(page_));
   }
 
   // ---- Documents: a small value is one element. The children of a large one are read like the

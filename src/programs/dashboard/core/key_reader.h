@@ -37,6 +37,7 @@ struct Page {
   std::string type;
   std::int64_t ttl_ms = 0;
   std::int64_t size = 0;  // elements, or the bytes of a string
+  bool is_size_known = true;
   std::optional<std::int64_t> memory = {};
   std::vector<Element> elements = {};
   std::string next = {};     // empty: this is the last page
