@@ -17,7 +17,9 @@ SETTINGS = {"repl_diskless_sync_delay": 0, "enable_debug_command": "yes"}
 FORMS = {"q8": (5, (), ()), "f32": (19, (), ("NOQUANT", "M", 4)), "bin": (70, (), ("BIN",)),
          "reduced": (11, ("REDUCE", 3), ("Q8",)), "string": (5, (), ())}
 ATTRIBUTES = ['{"n":1,"s":"ab","l":[1,"ab",[2]],"t":true}', '{"n":-2.5,"s":"","l":[],"t":null}',
-              '{"n":"3","s":"b","l":{},"t":false}', '{"s":"1"}', "[1]", "no JSON"]
+              '{"n":"3","s":"b","l":{},"t":false}', '{"s":"1"}', "[1]", "no JSON",
+              '{"n":1,"l":[NaN],"s":"b","t":NaN}', '{"s":"\\ab","n":+01,"t":Infinity,"l":[1]',
+              '{"t":truest,"n":1}', '{"l":[1,],"n":3.,"s":"ab",}']
 OPERANDS = [".n", ".s", ".l", ".t", "1", "0", "-2.5", "3", "'ab'", '"b"', "[1, 'b']", "[]", "null "]
 OPERATORS = "+ - * / % ** > >= < <= == != in and && or ||".split()
 ODD_WORDS = "0 -1 x 3 EF M COUNT BIN RAW VALUES WITHSCORES [ +".split()

@@ -3,11 +3,22 @@
 #include <algorithm>
 #include <cctype>
 #include <cmath>
+#include <cstdlib>
+#include <map>
 
 #include "base/number.h"
 #include "data/documents/spelling.h"
+#include "data/vector_sets/attributes.h"
 
 namespace banyan::vector_sets {
+
+// The items of a list, sorted for `in`. A text equals a number if it converts to that number.
+struct Filter::Items {
+  std::vector<std::string> texts;
+  std::vector<double> numbers, numbers_of_texts;
+  bool has_null = false;
+};
+
 namespace {
 
 using Operand = Filter::Operand;
@@ -15,12 +26,27 @@ using Step = Filter::Step;
 using Kind = Operand::Kind;
 
 Operand of_number(double number) { return {Kind::number, number}; }
-Operand of_list(std::vector<Operand> items) {
-  return {.kind = Kind::list, .items = std::make_shared<std::vector<Operand>>(std::move(items))};
-}
 
 double number_of(const Operand& operand) {
   return operand.kind == Kind::text ? parse_double(operand.text).value_or(0) : operand.number;
+}
+
+Operand of_list(std::vector<Operand> operands) {
+  auto items = std::make_shared<Filter::Items>();
+  for (Operand& each : operands) {
+    if (each.kind == Kind::null) {
+      items->has_null = true;
+    } else if (each.kind == Kind::text) {
+      items->numbers_of_texts.push_back(number_of(each));
+      items->texts.push_back(std::move(each.text));
+    } else {
+      items->numbers.push_back(each.number);
+    }
+  }
+  std::ranges::sort(items->texts);
+  std::ranges::sort(items->numbers);
+  std::ranges::sort(items->numbers_of_texts);
+  return {.kind = Kind::list, .items = std::move(items)};
 }
 
 bool is_true(const Operand& operand) {
@@ -33,10 +59,18 @@ bool are_equal(const Operand& a, const Operand& b) {
                                                       : number_of(a) == number_of(b);
 }
 
+// For a list, the result is whether are_equal() holds for any item.
 bool is_in(const Operand& a, const Operand& b) {
-  if (b.kind == Kind::list)
-    return std::ranges::any_of(*b.items, [&](const Operand& each) { return are_equal(a, each); });
-  return a.kind == Kind::text && b.kind == Kind::text && b.text.contains(a.text);
+  if (b.kind != Kind::list)
+    return a.kind == Kind::text && b.kind == Kind::text && b.text.contains(a.text);
+  if (a.kind == Kind::null) return b.items->has_null;
+  const auto is_among = [&](const std::vector<double>& numbers) {
+    return !numbers.empty() && !std::isnan(a.number) &&
+           std::ranges::binary_search(numbers, number_of(a));
+  };
+  return is_among(b.items->numbers) ||
+         (a.kind == Kind::text ? std::ranges::binary_search(b.items->texts, a.text)
+                               : is_among(b.items->numbers_of_texts));
 }
 
 template <auto kFunction>
@@ -98,6 +132,7 @@ class Compiler {
 
   Bytes rest;
   std::vector<Step> steps;
+  std::map<Bytes, std::size_t> members;  // their numbers, by name
 
  private:
   bool take(Bytes token) {
@@ -124,7 +159,8 @@ class Compiler {
     const auto is_of_name = [](unsigned char c) { return std::isalnum(c) || c == '_' || c == '-'; };
     const Bytes name(rest.begin() + 1, std::find_if_not(rest.begin() + 1, rest.end(), is_of_name));
     if (name.empty()) return false;
-    steps.push_back({Step::Kind::selector, {.text = std::string(name)}});
+    steps.push_back({.kind = Step::Kind::selector,
+                     .member = members.try_emplace(name, members.size()).first->second});
     rest.remove_prefix(1 + name.size());
     return true;
   }
@@ -159,27 +195,43 @@ class Compiler {
   }
 };
 
-std::optional<Operand> operand_of(documents::Value value) {
-  using documents::Kind;
-  if (value.is(Kind::null)) return Operand();
-  if (value.is(Kind::boolean)) return of_number(value.boolean() ? 1 : 0);
-  if (value.is(Kind::number)) return of_number(value.real());
-  if (value.is(Kind::object)) return std::nullopt;
-  if (std::string room; value.is(Kind::string))
-    return Operand{Operand::Kind::text, 0, std::string(documents::unspell(value.spelling(), room))};
-  std::vector<Operand> items;
-  for (const documents::Item& item : documents::Items(value)) {
-    std::optional<Operand> each = operand_of(item.value);
-    if (!each) return std::nullopt;
-    items.push_back(*std::move(each));
+// In a string that is not valid JSON, a backslash only protects the next character, unless that
+// stands for a line end or a tab.
+std::string text_of(Bytes quoted, documents::Parser& parser) {
+  const Bytes inner = quoted.substr(1, quoted.size() - 2);
+  if (!inner.contains('\\')) return std::string(inner);
+  std::string text;
+  if (const Result<documents::Document> parsed = parser.parse(quoted))
+    return std::string(documents::unspell(parsed->root().spelling(), text));
+  for (std::size_t at = 0; at < inner.size(); ++at) {
+    const std::size_t control = inner[at] == '\\' ? Bytes("nrt").find(inner[++at]) : Bytes::npos;
+    text += control == Bytes::npos ? inner[at] : "\n\r\t"[control];
   }
-  return of_list(std::move(items));
+  return text;
 }
 
-std::optional<Operand> member_of(documents::Value object, Bytes name) {
-  for (const documents::Item& item : documents::Items(object))
-    if (item.name.spelling() == name) return operand_of(item.value);
-  return std::nullopt;
+std::optional<Operand> read_operand(AttributeReader& in, documents::Parser& parser,
+                                    std::size_t depth = 0) {
+  if (const std::optional<Bytes> quoted = in.take_string())
+    return Operand{Kind::text, 0, text_of(*quoted, parser)};
+  if (const std::string digits(in.take_number()); !digits.empty()) {
+    char* end = nullptr;
+    const double number = std::strtod(digits.c_str(), &end);  // a huge one becomes infinite
+    if (*end != '\0' || digits.starts_with('.')) return std::nullopt;
+    return of_number(number);
+  }
+  if (in.take_word("null")) return Operand();
+  if (in.take_word("true")) return of_number(1);
+  if (in.take_word("false")) return of_number(0);
+  if (depth == documents::kDepthMax || !in.take("[")) return std::nullopt;
+  std::vector<Operand> items;
+  while (!in.take("]")) {
+    if (!items.empty() && !in.take(",")) return std::nullopt;
+    std::optional<Operand> item = read_operand(in, parser, depth + 1);
+    if (!item) return std::nullopt;
+    items.push_back(*std::move(item));
+  }
+  return of_list(std::move(items));
 }
 
 }  // namespace
@@ -193,33 +245,48 @@ Result<Filter> Filter::compile(Bytes text) {
         std::string((compiler.rest.empty() ? text : compiler.rest).substr(0, kShownBytesMax)));
   Filter filter;
   filter.steps_ = std::move(compiler.steps);
+  filter.names_.resize(compiler.members.size());
+  for (const auto& [name, number] : compiler.members) filter.names_[number] = name;
+  for (const Step& step : filter.steps_) filter.text_bytes_ += step.operand.text.size();
   return filter;
+}
+
+std::int64_t Filter::work_for(Bytes attributes) const {
+  return static_cast<std::int64_t>(100 + text_bytes_ +
+                                   names_.size() * (100 + 4 * attributes.size()) +
+                                   steps_.size() * (30 + attributes.size() / 32));
 }
 
 bool Filter::matches(Bytes attributes, documents::Parser& parser) const {
   if (attributes.empty()) return false;
-  documents::Document document;
-  std::vector<Operand> stack;
+  std::vector<Operand> members;
+  for (const std::string& name : names_) {
+    AttributeReader in(attributes);
+    std::optional<Operand> member = in.find_member(name) ? read_operand(in, parser) : std::nullopt;
+    if (!member) return false;
+    members.push_back(*std::move(member));
+  }
+  // An entry points to a constant or a member, or else is the result of an operator.
+  struct Entry {
+    const Operand* given;
+    Operand result = {};
+    const Operand& operator*() const { return given != nullptr ? *given : result; }
+  };
+  std::vector<Entry> stack;
+  stack.reserve(4);
   for (const Step& step : steps_) {
     if (step.kind == Step::Kind::constant) {
-      stack.push_back(step.operand);
+      stack.push_back({&step.operand});
+    } else if (step.kind == Step::Kind::selector) {
+      stack.push_back({&members[step.member]});
     } else if (step.kind == Step::Kind::negation) {
-      stack.back() = of_number(is_true(stack.back()) ? 0 : 1);
-    } else if (step.kind == Step::Kind::binary) {
-      stack.end()[-2] = of_number(step.binary(stack.end()[-2], stack.back()));
-      stack.pop_back();
+      stack.back() = {nullptr, of_number(is_true(*stack.back()) ? 0 : 1)};
     } else {
-      if (!document.root()) {
-        Result<documents::Document> parsed = parser.parse(attributes);
-        if (!parsed || !parsed->root().is(documents::Kind::object)) return false;
-        document = *std::move(parsed);
-      }
-      std::optional<Operand> member = member_of(document.root(), step.operand.text);
-      if (!member) return false;
-      stack.push_back(*std::move(member));
+      stack.end()[-2] = {nullptr, of_number(step.binary(*stack.end()[-2], *stack.back()))};
+      stack.pop_back();
     }
   }
-  return is_true(stack.back());
+  return is_true(*stack.back());
 }
 
 }  // namespace banyan::vector_sets
