@@ -15,4 +15,10 @@ Result<> Call::wait_for_keys(UnixMs deadline, TimeoutReply otherwise, const Wait
   return {};
 }
 
+Result<> Call::run_in_slices(std::shared_ptr<LongCommand> command) {
+  if (node != nullptr) return node->run_in_slices(*this, std::move(command));
+  while (!command->step(now())) continue;
+  return command->write(reply);
+}
+
 }  // namespace banyan::commands

@@ -16,16 +16,21 @@
 #include "base/number.h"
 #include "base/result.h"
 #include "commands/database.h"
+#include "commands/long_command.h"
 #include "commands/session.h"
 #include "commands/spec.h"
 #include "resp/reply_writer.h"
 
 namespace banyan::commands {
 
+class Call;
 class Registry;
 
 // What lies beyond the data: implemented by the composition root, known to its own families.
 class NodeBase {
+ public:
+  virtual Result<> run_in_slices(Call& call, std::shared_ptr<LongCommand> command) = 0;
+
  protected:
   ~NodeBase() = default;
 };
@@ -64,6 +69,8 @@ class Call {
   // The client waits for its keys; `otherwise` is the reply where it cannot. The command must have
   // changed nothing so far.
   Result<> wait_for_keys(UnixMs deadline, TimeoutReply otherwise, const WaitOptions& options = {});
+  // The handler returns the result. The reply may be written later.
+  Result<> run_in_slices(std::shared_ptr<LongCommand> command);
   bool is(std::size_t i, Bytes token) const { return equals_ignoring_case(arg(i), token); }
 };
 

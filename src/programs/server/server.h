@@ -21,6 +21,7 @@
 #include "node/clients/long_scripts.h"
 #include "node/clients/metrics.h"
 #include "node/clients/pause.h"
+#include "node/clients/slices.h"
 #include "node/log/certain_replies.h"
 #include "node/migration/migration.h"
 #include "node/node.h"
@@ -80,6 +81,10 @@ class Server final : public Node {
   void on_role() override;
   void wake_sentinels() override;
   void close_for_good() override;
+  Result<> run_in_slices(commands::Call& call,
+                         std::shared_ptr<commands::LongCommand> command) override {
+    return node::run_in_slices(call, std::move(command));
+  }
 
  private:
   static constexpr Duration kTickPeriod = 100ms;

@@ -33,11 +33,6 @@ std::string user_name_of(const commands::Call& call) {
   return call.session.user == nullptr ? "" : call.session.user->name;
 }
 
-bool must_not_wait(const commands::Call& call) {
-  dispatch::Dispatcher& dispatcher = dispatch::dispatcher_of(call);
-  return dispatcher.transactions().is_running() || dispatcher.scripts().is_running();
-}
-
 search::Scope answerable(Node& node, search::Scope scope, Instant now) {
   const dispatch::Routes& routes = node.shared().routes;
   if (routes.is_on()) {

@@ -1,6 +1,7 @@
 // Runs a search command on all primaries of a cluster. The main worker coordinates, because it has
 // the addresses of the nodes. It asks its own node like any other.
 #include "node/clients/deferred.h"
+#include "node/clients/slices.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/search_driver.h"

@@ -27,8 +27,6 @@ Result<> coordinate(commands::Call& call);
 // inside the gate.
 search::Permit permit_of(const commands::Call& call);
 std::string user_name_of(const commands::Call& call);
-// Returns whether the command runs within a script or a transaction, which cannot wait.
-bool must_not_wait(const commands::Call& call);
 // Narrows the scope to the slots for which this node has all keys at this moment. The caller holds
 // all partitions, or reads them shared.
 search::Scope answerable(Node& node, search::Scope scope, Instant now);

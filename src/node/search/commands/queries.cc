@@ -1,8 +1,5 @@
 // FT.SEARCH, FT.AGGREGATE and FT.INFO on the keys of this node, for a client or for a coordinator.
-// A query runs its first slice within the command. If that is not enough, its client is blocked,
-// and the other slices run in later turns of the same worker.
 #include "dispatch/handlers.h"
-#include "node/clients/deferred.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/search_driver.h"
 #include "search/matching/execution.h"
@@ -17,7 +14,7 @@ search::Scope whole_scope(Node& node) {
   return {.slot_count = search::kClusterSlots, .slots = ~search::Slots()};
 }
 
-class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
+class LocalQuery final : public commands::LongCommand {
  public:
   // `words` are those of FT.SEARCH or FT.AGGREGATE. With a scope, the reply is a search::Part.
   LocalQuery(commands::Call& call, std::span<const Bytes> words,
@@ -32,19 +29,11 @@ class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
         began_(loop_.precise_now()),
         execution_(words, {is_part_, node_.search().query_bytes_max(), permit_of(call)}) {}
 
-  Result<> run(commands::Call& call) {
-    while (!step(call.now())) {
-      if (must_not_wait(call)) continue;
-      TRY(client_, defer_reply(call));
-      schedule();
-      return {};
-    }
-    return write(call.reply);
-  }
+  bool needs_keys() const override { return execution_.needs_keys(); }
 
- private:
-  // Returns true when the query has ended.
-  bool step(UnixMs now) {
+  bool step(UnixMs now) override {
+    // A replica that lacks the memory for two copies drops its data before it loads new ones.
+    if (node_.policy().loading) return error_ = Errc::loading, true;
     if (execution_.needs_keys() && wanted_.slot_count != 0)
       wanted_now_ = answerable(node_, wanted_, loop_.now());
     if (execution_.needs_keys() && is_part_)
@@ -63,33 +52,7 @@ class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
     return true;
   }
 
-  // A slice keeps all other workers from the keys, so they get as much time between two slices.
-  void schedule() {
-    auto resume = [self = shared_from_this()] { self->resume(); };
-    node_.keyspace().is_threaded() ? void(loop_.call_after(1ms, resume)) : loop_.post(resume);
-  }
-
-  void resume() {
-    Worker& worker = *client_.worker;
-    const Worker::Inside inside(worker);
-    if (!is_there(client_)) return;
-    bool has_ended = true;
-    // A replica that lacks the memory for two copies drops its data before it loads new ones.
-    if (node_.policy().loading) {
-      error_ = Errc::loading;
-    } else {
-      const store::LockSet partitions =
-          execution_.needs_keys() ? node_.keyspace().all_partitions() : store::LockSet();
-      worker.dispatcher().change(partitions, [&] { has_ended = step(loop_.unix_ms()); });
-    }
-    if (!has_ended) return schedule();
-    worker.find(client_.id)->session().shows_data = true;
-    answer_here(client_, [this](resp::ReplyWriter& reply) {
-      if (const Result<> written = write(reply); !written) reply.error(written.error());
-    });
-  }
-
-  Result<> write(resp::ReplyWriter& reply) {
+  Result<> write(resp::ReplyWriter& reply) override {
     if (is_part_) {
       reply.bulk(search::Part{wanted_now_.slots, catalog_, error_ ? error_->reply_line() : "",
                               error_ ? search::Found() : execution_.take()}
@@ -103,6 +66,7 @@ class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
                                            loop_.now());
   }
 
+ private:
   Node& node_;
   Loop& loop_;
   const unsigned database_;
@@ -114,7 +78,6 @@ class LocalQuery : public std::enable_shared_from_this<LocalQuery> {
   const Instant began_;
   search::Execution execution_;
   std::optional<Error> error_;
-  DeferredReply client_;
 };
 
 Result<search::Figures> figures_of(commands::Call& call, Bytes name) {
@@ -131,7 +94,7 @@ Result<search::Figures> figures_of(commands::Call& call, Bytes name) {
 
 Result<> run_query(commands::Call& call) {
   if (needs_coordinator(call)) return coordinate(call);
-  return std::make_shared<LocalQuery>(call, call.words, std::nullopt)->run(call);
+  return call.run_in_slices(std::make_shared<LocalQuery>(call, call.words, std::nullopt));
 }
 
 Result<> run_index_info(commands::Call& call) {
@@ -145,7 +108,7 @@ Result<> run_index_info(commands::Call& call) {
 Result<> run_query_part(commands::Call& call) {
   TRY(const search::Scope scope, search::Scope::decode(call.arg(1)));
   if (call.is(2, "FT.SEARCH") || call.is(2, "FT.AGGREGATE"))
-    return std::make_shared<LocalQuery>(call, call.words.subspan(2), scope)->run(call);
+    return call.run_in_slices(std::make_shared<LocalQuery>(call, call.words.subspan(2), scope));
   if (!call.is(2, "FT.INFO")) return fail(Errc::syntax);
   Node& node = node_of(call);
   const Instant now = dispatch::dispatcher_of(call).host().host_loop().now();
