@@ -30,7 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   rest();
   CHECK(graph->unlinked() == 0);
   for (const vectors::NodeId node : nodes) {
-    const auto found = graph->search(graph->nodes().coder().target_of("A"), 20, {}, SIZE_MAX);
+    const auto found = graph->search(graph->nodes().coder().target_of("A"), {20}, {}, SIZE_MAX);
     for (const vectors::Neighbour& each : *found) CHECK(graph->nodes().is_live(each.node));
     graph->remove(node);
     rest();

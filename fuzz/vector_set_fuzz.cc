@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto copy = persist::load_module_value(again, id, "key", {1, 2});
   CHECK(copy && values::VectorSetBody::of(persist::OwnedEntry(*copy)->body()).size() == set.size());
   while (set.size() != 0) {
-    CHECK(find_similar(set, set.at(0).vector(), {.count = 1, .width = 1}).size() == 1);
+    CHECK(find_similar(set, set.at(0).vector(), {.count = 1, .extra_width = 0}).size() == 1);
     set.remove(set.at(set.size() / 2));
     set.work();
   }

@@ -108,6 +108,7 @@ def fill_all(node: Node) -> None:
         fill_set(node, range(1200), key, *options)
         for number in range(0, 1200, 7):
             node.call("VREM", key, number)
+    fill_set(node, range(33), "small")
     node.call("VADD", "bin", "FP32", blob(point(1)), "alone", "BIN")
     for number in range(20):
         node.call("VADD", "reduced", "REDUCE", 7, "FP32", blob(point(number)), number)
@@ -130,7 +131,7 @@ def test_files_and_streams_go_both_ways_with_their_graphs(nodes: Nodes):
         for node in (replica, reader.start()):
             assert node.call("DEBUG", "DIGEST") == source.call("DEBUG", "DIGEST")
             assert node.call("VEMB", "reduced", 3) == source.call("VEMB", "reduced", 3)
-            assert min(recall_of_set(node, key) for key in ("q8", "f32")) > 0.95
+            assert min(recall_of_set(node, key) for key in ("q8", "f32", "small")) > 0.95
             assert all(node.call("VLINKS", "q8", number)[-1] for number in range(2, 1200, 7))
             source.call("RESTORE", "back", 0, node.call("DUMP", "q8"), "REPLACE")
             assert recall_of_set(source, "back") > 0.95

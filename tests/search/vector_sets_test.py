@@ -33,6 +33,26 @@ def test_recall_holds_with_filters_and_after_replacements(nodes: Nodes):
         assert recall_of_set(node, "set", "FILTER", f".number % {share} == 0") > 0.95
 
 
+def test_a_long_search_lets_others_run_and_answers_for_its_beginning(nodes: Nodes):
+    def query(terms: int) -> tuple:
+        return ("VSIM", "set", "ELE", 1, "FILTER",
+                " or ".join(f".number == {7 - 1000 * n}" for n in range(terms)))
+    for threads in (1, 2):
+        node = nodes.banyan(threads=threads)
+        fill_set(node, range(COUNT))
+        with node.client(timeout_s=60) as client, node.client() as leaver:
+            assert client.pipeline([("MULTI",), query(200), ("EXEC",)])[2] == [[b"7"]]
+            for each in (client, leaver):
+                each.send(*query(20_000))
+            client.send("PING")
+            wait_until(lambda: node.info("clients")["blocked_clients"] == "2", "both are searching")
+            leaver.close()
+            node.call("VSETATTR", "set", COUNT - 1, '{"number":7}')
+            node.call("VREM", "set", 7)
+            node.call("DEL", "set")
+            assert client.answer() == [b"7"] and client.answer() == "PONG"
+
+
 def test_a_snapshot_has_the_set_of_its_moment(nodes: Nodes):
     primary = nodes.banyan(threads=2, repl_diskless_sync_delay=0, **DEBUG)
     fill_set(primary, range(COUNT))

@@ -48,7 +48,7 @@ Result<Question> read_question(const Call& call, std::size_t at) {
     } else if (call.is(at, "COUNT") && has_value) {
       TRY(question.likeness.count, read_option(call, ++at, 1, INT64_MAX));
     } else if (call.is(at, "EF") && has_value) {
-      TRY(question.likeness.width, read_option(call, ++at, 1, kWidthMax));
+      TRY(question.likeness.extra_width, read_option(call, ++at, 1, kWidthMax));
     } else if (call.is(at, "FILTER-EF") && has_value) {
       TRY(question.likeness.effort, read_option(call, ++at, 1, INT64_MAX));
     } else if (call.is(at, "EPSILON") && has_value) {
@@ -77,26 +77,53 @@ void reply_matches(resp::ReplyWriter& reply, const Question& question,
   }
 }
 
+class Similarity final : public LongCommand {
+ public:
+  Similarity(const VectorSet& set, std::string example, Question question,
+             std::shared_ptr<documents::Parser> parser)
+      : question_(std::move(question)), parser_(std::move(parser)) {
+    if (question_.filter)
+      question_.likeness.accepts = [this](const Element& element, std::int64_t& work) {
+        work -= question_.filter->work_for(element.attributes());
+        return question_.filter->matches(element.attributes(), *parser_);
+      };
+    search_ =
+        std::make_unique<vector_sets::SimilarSearch>(set, std::move(example), question_.likeness);
+  }
+
+  bool step(UnixMs /*now*/) override {
+    constexpr std::int64_t kWorkOfSlice = 1'000'000;
+    return search_->advance(kWorkOfSlice);
+  }
+  bool needs_keys() const override { return false; }
+  Result<> write(resp::ReplyWriter& reply) override {
+    std::vector<vector_sets::Match>& matches = search_->matches();
+    const auto limit = static_cast<float>(std::min(question_.epsilon, 1.0));
+    while (!matches.empty() && matches.back().distance / 2 > limit) matches.pop_back();
+    reply_matches(reply, question_, matches);
+    return {};
+  }
+  // The search may be the last that holds a set whose key has been deleted.
+  std::shared_ptr<void> take_remains() override { return std::move(search_); }
+
+ private:
+  Question question_;
+  const std::shared_ptr<documents::Parser> parser_;
+  std::unique_ptr<vector_sets::SimilarSearch> search_;
+};
+
 Result<> vsim(Call& call) {
   TRY(const VectorSet* set, find_set(call));
   if (set == nullptr) return call.reply.array(0), Result<>();
   std::size_t at = 2;
-  TRY(const std::string example, read_example(call, *set, at));
+  TRY(std::string example, read_example(call, *set, at));
   TRY(Question question, read_question(call, at));
-  if (question.filter) {
-    Context& context = call.db.context();
-    if (context.json_parser == nullptr)
-      context.json_parser = std::make_shared<documents::Parser>(context.limits.table_secret);
-    question.likeness.accepts = [&](const Element& element) {
-      return question.filter->matches(element.attributes(), *context.json_parser);
-    };
-  }
+  Context& context = call.db.context();
+  if (question.filter && context.json_parser == nullptr)
+    context.json_parser = std::make_shared<documents::Parser>(context.limits.table_secret);
   set->work();
-  std::vector<vector_sets::Match> matches = find_similar(*set, example, question.likeness);
-  const auto limit = static_cast<float>(std::min(question.epsilon, 1.0));
-  while (!matches.empty() && matches.back().distance / 2 > limit) matches.pop_back();
-  reply_matches(call.reply, question, matches);
-  return {};
+  return call.run_in_slices(std::make_shared<Similarity>(*set, std::move(example),
+                                                         std::move(question), context.json_parser));
 }
 
 constexpr CommandSpec kSimilarityTable[] = {

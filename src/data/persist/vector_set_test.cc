@@ -64,7 +64,7 @@ struct VectorSetTest : testing::TestWithParam<Quantisation> {
     for (int query = 0; query < 30; ++query) {
       const std::string vector = draw();
       const float worst = find_similar(of, vector, {.compares_all = true}).back().distance;
-      for (const auto& match : find_similar(of, vector, {.width = 40}))
+      for (const auto& match : find_similar(of, vector, {.extra_width = 30}))
         found += match.distance <= worst ? 1 : 0;
     }
     return found / 300;

@@ -100,9 +100,8 @@ void save_projection(FigureWriter& out, const Form& form) {
 }
 
 // These are the parameters of version 0, for which Redis itself finds the worst link of each list.
-void save_parameters(FigureWriter& out, const Form& form, const Element& element,
+void save_parameters(FigureWriter& out, const Form& form, NodeId node, const Element& element,
                      MutualLinks& links) {
-  const NodeId node = element.node;
   std::size_t count = 3;
   for (unsigned level = 0; level < links.levels(node); ++level)
     count += 2 + links.list(node, level).size();
@@ -272,7 +271,7 @@ void save(FigureWriter& out, const VectorSet& set) {
     out.text([&] { return std::string(element.name()); });
     if (outline.with_attributes != 0) out.text([&] { return std::string(element.attributes()); });
     out.text([&] { return std::string(components_of(element.vector())); });
-    save_parameters(out, form, element, links);
+    save_parameters(out, form, node, element, links);
     return 0;
   });
 }

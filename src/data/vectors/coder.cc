@@ -150,6 +150,7 @@ void Coder::quantise(std::span<float> floats, char* code) const {
 
 Target Coder::target_of(Bytes vector) const {
   Target target;
+  target.is_product = space_.metric == Metric::inner_product;
   std::vector<float> floats = prepare(vector);
   if (bits_ == 0) {
     target.head.error = saturated(2e-6 * length_of(floats));
@@ -182,7 +183,7 @@ void Coder::unpack(const char* code, Target& target) const {
 }
 
 float Coder::estimate(const Target& target, const char* code) const {
-  const bool is_product = space_.metric == Metric::inner_product;
+  const bool is_product = target.is_product;
   // Only the zero vector has no error. It is at a right angle to every vector.
   if (space_.metric == Metric::cosine &&
       (target.head.error == 0 || load<CodeHead>(code).error == 0)) [[unlikely]]
@@ -210,17 +211,26 @@ float Coder::estimate(const Target& target, const char* code) const {
                    double{b.error} * b.error);
 }
 
+double Coder::length_behind(const CodeHead& head) const {
+  if (bits_ == 0) return head.error / 2e-6;
+  return std::sqrt(double{head.mean} * head.mean * space_.dimension +
+                   double{head.step} * head.step * head.spread);
+}
+
+// The error of the code points in a random direction, and that of the target is negligible.
+double Coder::deviation(const Target& target, const char* code, float estimate) const {
+  if (bits_ == 0) return 0;
+  const double along_one_direction = load<CodeHead>(code).error * std::sqrt(per_dimension_);
+  if (target.is_product) return length_behind(target.head) * along_one_direction;
+  return 2 * std::sqrt(std::max(estimate, 0.0F)) * along_one_direction;
+}
+
 double Coder::least_distance(const Target& target, const char* code, float estimate) const {
   constexpr double kRounding = 1e-5;  // of floats, here and in the exact distance
   const CodeHead &a = target.head, b = load<CodeHead>(code);
   if (space_.metric == Metric::inner_product) {
     if (std::abs(estimate) == FLT_MAX) return -DBL_MAX;
-    const auto length = [this](const CodeHead& of) {
-      if (bits_ == 0) return of.error / 2e-6;
-      return std::sqrt(double{of.mean} * of.mean * space_.dimension +
-                       double{of.step} * of.step * of.spread);
-    };
-    const double doubt = length(a) * b.error + (length(b) + b.error) * a.error;
+    const double doubt = length_behind(a) * b.error + (length_behind(b) + b.error) * a.error;
     return 1 + estimate - doubt * share_of_error_ - kRounding * (1 + std::abs(estimate));
   }
   const double errors = double{a.error} + b.error;

@@ -30,6 +30,7 @@ struct CodeHead {
 };
 
 struct Target {
+  bool is_product = false;  // whether estimates are inner products, or else Euclidean distances
   CodeHead head;
   std::vector<std::int16_t> integers;
   std::vector<float> floats;  // if the codes are floats
@@ -43,9 +44,11 @@ class Coder {
   std::size_t code_bytes() const;
   void encode(Bytes vector, char* code) const;
   Target target_of(Bytes vector) const;
-  void unpack(const char* code, Target& target) const;
+  void unpack(const char* code, Target& target) const;  // keeps `is_product`
 
   float estimate(const Target& target, const char* code) const;
+  // Returns the standard deviation of this estimate from one without rounding errors.
+  double deviation(const Target& target, const char* code, float estimate) const;
   // Returns a distance that the exact one is not below. That is certain without a graph. With one,
   // it holds for all but about one vector in a thousand.
   double least_distance(const Target& target, const char* code, float estimate) const;
@@ -60,6 +63,7 @@ class Coder {
   static constexpr std::size_t kPackedAt = sizeof(CodeHead) + kExceptions * sizeof(Exception);
 
   std::vector<float> prepare(Bytes vector) const;
+  double length_behind(const CodeHead& head) const;
   void quantise(std::span<float> floats, char* code) const;
   CodeHead describe(double offset, double step, std::span<const std::int16_t> integers) const;
 

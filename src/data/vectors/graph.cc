@@ -9,75 +9,15 @@ namespace banyan::vectors {
 namespace {
 
 constexpr std::size_t kNodesOfJob = 32, kNodesOfPiece = 512;
-constexpr std::int64_t kSweepOfJob = 100'000, kSweepAtOnce = 5000;
+constexpr std::int64_t kTidyingOfJob = 100'000, kTidyingAtOnce = 5000;
+constexpr std::size_t kErasedAfterJob = 4096, kErasedAtOnce = 256;
 // A sweep reads every list of links, so it begins only when one node in so many is dead.
 constexpr std::size_t kNodesForEachDead = 32;
-constexpr std::align_val_t kPageAlignment{64};
 
 }  // namespace
 
-Graph::Graph(const GraphOptions& options) : options_(options), nodes_(options), linker_(options) {}
-
-Graph::~Graph() {
-  for (std::size_t page = 0; page < nodes_.pages.size(); ++page) {
-    if (nodes_.pages[page] == nullptr) continue;
-    for (std::size_t slot = 0; slot < nodes_.slots_of_page(); ++slot)
-      delete[] nodes_.head(static_cast<NodeId>(nodes_.first_of(page) + slot)).upper_links;
-    ::operator delete(nodes_.pages[page], kPageAlignment);
-  }
-}
-
-// The lowest page with room is used, so that the higher ones can become empty.
-NodeId Graph::allocate() {
-  if (pages_with_room_.empty()) {
-    pages_with_room_.insert(nodes_.pages.size());
-    nodes_.pages.push_back(nullptr);
-    free_slots_.emplace_back();
-    CHECK(nodes_.first_of(nodes_.pages.size()) < kNoNode);
-    is_linked_.resize(nodes_.first_of(nodes_.pages.size()));
-  }
-  const std::size_t page = *pages_with_room_.begin();
-  std::vector<std::uint16_t>& slots = free_slots_[page];
-  if (nodes_.pages[page] == nullptr) {
-    nodes_.pages[page] = static_cast<char*>(::operator new(nodes_.page_bytes(), kPageAlignment));
-    ++page_count_;
-    has_new_pages_ = true;
-    for (std::size_t slot = nodes_.slots_of_page(); slot-- > 0;) {
-      const auto node = static_cast<NodeId>(nodes_.first_of(page) + slot);
-      std::uninitialized_default_construct_n(nodes_.list(node, 0).data(), nodes_.capacity(0));
-      std::construct_at(&nodes_.head(node));
-      slots.push_back(static_cast<std::uint16_t>(slot));
-    }
-  }
-  const auto node = static_cast<NodeId>(nodes_.first_of(page) + slots.back());
-  slots.pop_back();
-  if (slots.empty()) {
-    slots = std::vector<std::uint16_t>();
-    pages_with_room_.erase(page);
-  }
-  return node;
-}
-
-void Graph::release(NodeId node) {
-  Nodes::Head& head = nodes_.head(node);
-  upper_links_ -= head.level * nodes_.capacity(1);
-  delete[] std::exchange(head.upper_links, nullptr);
-  linked_ -= is_linked_[node] ? 1U : 0U;
-  is_linked_[node] = false;
-  const std::size_t page = nodes_.page_of(node);
-  free_slots_[page].push_back(static_cast<std::uint16_t>(nodes_.slot_of(node)));
-  pages_with_room_.insert(page);
-  if (free_slots_[page].size() < nodes_.slots_of_page()) return;
-  free_slots_[page] = std::vector<std::uint16_t>();
-  ::operator delete(std::exchange(nodes_.pages[page], nullptr), kPageAlignment);
-  --page_count_;
-}
-
-void Graph::clear_links(NodeId node) {
-  nodes_.head(node).incoming = 0;
-  for (unsigned level = 0; level <= nodes_.head(node).level; ++level)
-    for (Link& link : nodes_.list(node, level)) link.store(kNoNode, std::memory_order_relaxed);
-}
+Graph::Graph(const GraphOptions& options)
+    : options_(options), nodes_(options), linker_(nodes_, options.build_width) {}
 
 void Graph::let_wait(NodeId node) {
   if (nodes_.head(node).place != kNotWaiting) return;
@@ -95,15 +35,13 @@ void Graph::stop_waiting(NodeId node) {
 }
 
 NodeId Graph::add(Bytes vector, Owner owner, std::optional<unsigned> level) {
-  const NodeId node = allocate();
+  const std::uint64_t fingerprint = fingerprint_of(vector);
+  const NodeId node = nodes_.insert(level.value_or(level_for(fingerprint, options_.links)));
+  if (node >= is_linked_.size()) is_linked_.resize(nodes_.limit());
   Nodes::Head& head = nodes_.head(node);
-  head.fingerprint = fingerprint_of(vector);
-  head.level = level.value_or(level_for(head.fingerprint, options_.links));
+  head.fingerprint = fingerprint;
   head.place = kNotWaiting;
   head.owner.store(owner, std::memory_order_relaxed);
-  if (head.level != 0) head.upper_links = new Link[head.level * nodes_.capacity(1)];
-  upper_links_ += head.level * nodes_.capacity(1);
-  clear_links(node);
   nodes_.coder().encode(vector, nodes_.code(node));
   ++live_;
   if (is_loading_ && saved_->claim(head.fingerprint, node)) {
@@ -120,7 +58,20 @@ void Graph::remove(NodeId node) {
   nodes_.head(node).owner.store(kNoOwner, std::memory_order_relaxed);
   --live_;
   stop_waiting(node);
-  is_linked_[node] ? dead_.push_back(node) : release(node);
+  if (is_linked_[node]) return dead_.push_back(node);
+  // Erasing moves another node, which a job might be using.
+  has_job_.load() ? loose_.push_back(node) : nodes_.erase(node);
+}
+
+void Graph::clear() {
+  CHECK(!has_job_.load() && saved_ == nullptr);
+  linker_.forget_all();
+  for (NodeId node = nodes_.limit(); node-- > 0;)
+    if (nodes_.contains(node)) nodes_.erase(node);
+  for (std::vector<NodeId>* const list : {&waiting_, &dead_, &loose_})
+    *list = std::vector<NodeId>();
+  is_linked_ = std::vector<bool>();
+  live_ = linked_ = doomed_ = 0;
 }
 
 void Graph::mark_linked(NodeId node) {
@@ -129,8 +80,13 @@ void Graph::mark_linked(NodeId node) {
 }
 
 std::size_t Graph::memory_bytes() const {
-  return page_count_ * nodes_.page_bytes() + upper_links_ * sizeof(Link) +
-         waiting_.capacity() * sizeof(NodeId);
+  return nodes_.memory_bytes() + waiting_.capacity() * sizeof(NodeId);
+}
+
+std::size_t Graph::passing_bytes() const {
+  const std::size_t nodes = loose_.size() + doomed_ + (is_sweep_due() ? dead_.size() : 0);
+  const std::size_t lists = waiting_.capacity() + batch_.capacity();
+  return nodes * nodes_.bytes_of_node() + loaded_bytes_ + lists * sizeof(NodeId);
 }
 
 unsigned Graph::top_level() const {
@@ -138,13 +94,16 @@ unsigned Graph::top_level() const {
   return entry == kNoNode ? 0 : nodes_.head(entry).level;
 }
 
-std::optional<std::vector<Neighbour>> Graph::search(const Target& target, std::size_t width,
+std::optional<std::vector<Neighbour>> Graph::search(const Target& target, Breadth breadth,
                                                     const Admit& admit, std::size_t budget) const {
   std::vector<Neighbour> found;
-  found.reserve(std::min(width, live_));
-  if (const NodeId entry = linker_.entry.load(); entry != kNoNode) {
-    Walk walk(nodes_, target, budget);
-    if (!walk.search(walk.descend(entry, 0), 0, width, admit, found)) return std::nullopt;
+  std::size_t width = breadth.width;
+  if (const NodeId first = entry(); first != kNoNode) {
+    Walk walk(nodes_, target);
+    walk.begin(first, breadth, admit);
+    if (!walk.advance(budget)) return std::nullopt;
+    found = walk.found();
+    width = walk.width();
   }
   if (unlinked() == 0) return found;
   for (const std::vector<NodeId>* const list : {&waiting_, &batch_})
@@ -162,8 +121,9 @@ std::optional<std::vector<Neighbour>> Graph::search(const Target& target, std::s
 }
 
 void Graph::begin_loading(std::shared_ptr<SavedGraph> saved) {
-  if (page_count_ != 0 || !saved->suits(options_)) return;
+  if (nodes_.limit() != 0 || !saved->suits(options_)) return;
   loaded_pieces_ = saved->pieces();
+  loaded_bytes_ = saved->memory_bytes();
   saved_ = std::move(saved);
   is_loading_ = true;
 }
@@ -182,45 +142,48 @@ std::string Graph::save_piece(Saving& saving) const {
   return some.empty() ? "" : SavedGraph::make_piece(nodes_, some);
 }
 
-void Graph::take_results() {
+void Graph::take_results(std::size_t erased_max) {
   batch_ = std::vector<NodeId>();
   loaded_pieces_ = nullptr;
+  loaded_bytes_ = 0;
   for (const NodeId node : std::exchange(weak_, {}))
     if (nodes_.is_live(node)) let_wait(node);
-  if (sweep_at_ != kNoNode) return;
-  for (const NodeId node : std::exchange(doomed_, {})) {
-    linker_.is_linked[node] = linker_.is_doomed[node] = false;
-    release(node);
+  for (const NodeId node : linker_.take_swept()) {
+    linker_.forget(node);
+    is_linked_[node] = false;
+    --linked_;
+    --doomed_;
+    loose_.push_back(node);
   }
+  for (; !loose_.empty() && erased_max > 0; loose_.pop_back(), --erased_max)
+    nodes_.erase(loose_.back());
+  if (loose_.empty()) loose_ = std::vector<NodeId>();
 }
 
 void Graph::start_anew() {
   for (NodeId node = 0; node < is_linked_.size(); ++node) {
     if (!is_linked_[node]) continue;
-    if (!nodes_.is_live(node)) {
-      release(node);
-      continue;
-    }
     is_linked_[node] = false;
-    --linked_;
-    clear_links(node);
-    let_wait(node);
+    nodes_.head(node).incoming = 0;
+    for (unsigned level = 0; level <= nodes_.head(node).level; ++level)
+      std::ranges::fill(nodes_.list(node, level), kNoNode);
+    nodes_.is_live(node) ? let_wait(node) : loose_.push_back(node);
   }
   dead_ = std::vector<NodeId>();
-  doomed_ = std::vector<NodeId>();
-  sweep_at_ = kNoNode;
-  linker_.entry.store(kNoNode);
-  linker_.is_linked.clear();
-  linker_.is_doomed.clear();
+  linked_ = doomed_ = 0;
+  linker_.forget_all();
+}
+
+bool Graph::is_sweep_due() const {
+  return !dead_.empty() && dead_.size() * kNodesForEachDead >= linked_ - doomed_;
 }
 
 // Returns false if there is nothing to do.
 bool Graph::choose_work(std::size_t count) {
-  if (2 * (dead_.size() + doomed_.size()) > linked_) start_anew();
-  if (doomed_.empty() && !dead_.empty() && dead_.size() * kNodesForEachDead >= linked_) {
-    doomed_ = std::exchange(dead_, {});
-    for (const NodeId node : doomed_) linker_.is_doomed[node] = true;
-    sweep_at_ = 0;
+  if (2 * (dead_.size() + doomed_) > linked_) start_anew();
+  if (!linker_.is_tidying() && is_sweep_due()) {
+    doomed_ = dead_.size();
+    linker_.begin_sweep(std::exchange(dead_, {}));
   }
   while (!waiting_.empty() && batch_.size() < count) {
     batch_.push_back(waiting_.back());
@@ -228,60 +191,52 @@ bool Graph::choose_work(std::size_t count) {
     mark_linked(batch_.back());
   }
   if (waiting_.empty()) waiting_ = std::vector<NodeId>();
-  return !batch_.empty() || sweep_at_ != kNoNode;
+  return !batch_.empty() || linker_.is_tidying() || !loose_.empty();
 }
 
-void Graph::inform_linker() {
-  if (std::exchange(has_new_pages_, false)) linker_.nodes.pages = nodes_.pages;
-  linker_.is_linked.resize(is_linked_.size());
-  linker_.is_doomed.resize(is_linked_.size());
-  for (const NodeId node : batch_) linker_.is_linked[node] = true;
-}
-
-void Graph::link_and_sweep(std::int64_t work_of_sweep) {
-  if (sweep_at_ != kNoNode) sweep_at_ = linker_.sweep(sweep_at_, work_of_sweep);
+void Graph::tidy_and_link(std::int64_t work_of_tidying) {
+  linker_.tidy(work_of_tidying);
   for (const NodeId node : batch_) linker_.link(node);
 }
 
 Graph::Job Graph::next_job() {
   if (is_loading_ || has_job_.load()) return {};
   if (saved_ == nullptr) {
-    take_results();
+    take_results(kErasedAfterJob);
     if (!choose_work(kNodesOfJob)) return {};
   }
-  inform_linker();
+  for (const NodeId node : batch_) linker_.know(node);
   has_job_.store(true);
   return [self = shared_from_this()] { self->run_job(); };
 }
 
 void Graph::run_job() {
-  if (const std::shared_ptr<SavedGraph> saved = std::exchange(saved_, nullptr))
-    weak_ = linker_.restore([&](const auto& visit) { saved->for_each_list(linker_.nodes, visit); },
-                            batch_);
-  else
-    link_and_sweep(kSweepOfJob);
+  if (const std::shared_ptr<SavedGraph> saved = std::exchange(saved_, nullptr)) {
+    weak_ = linker_.restore([&](const auto& visit) { saved->for_each_list(nodes_, visit); });
+    linker_.add_unreached(weak_);
+  } else {
+    tidy_and_link(kTidyingOfJob);
+  }
   has_job_.store(false);
 }
 
 void Graph::work_now(std::size_t count, std::size_t width) {
   if (!choose_work(count)) return;
-  inform_linker();
+  for (const NodeId node : batch_) linker_.know(node);
   linker_.width = width;
-  link_and_sweep(kSweepAtOnce);
+  tidy_and_link(kTidyingAtOnce);
   linker_.free_buffers();
-  take_results();
+  take_results(kErasedAtOnce);
 }
 
-void Graph::take_links(const Linker::SavedLists& lists, std::vector<NodeId> nodes) {
-  batch_ = std::move(nodes);
-  for (const NodeId node : batch_) {
+void Graph::take_links(const Linker::SavedLists& lists, std::span<const NodeId> nodes) {
+  for (const NodeId node : nodes) {
     stop_waiting(node);
     mark_linked(node);
+    linker_.know(node);
   }
-  free_spare_room(waiting_);
-  inform_linker();
-  weak_ = linker_.restore(lists, batch_);
-  take_results();
+  if (2 * waiting_.size() <= waiting_.capacity()) free_spare_room(waiting_);
+  for (const NodeId node : linker_.restore(lists)) let_wait(node);
 }
 
 }  // namespace banyan::vectors

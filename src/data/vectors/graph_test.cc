@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cmath>
 #include <map>
+#include <numeric>
 #include <thread>
 
 #include "base/check.h"
@@ -116,9 +118,17 @@ class Collection {
   explicit Collection(std::uint32_t dimension, Metric metric = Metric::l2)
       : options{{Element::float32, metric, dimension}, 8, 40} {}
 
+  // Calls `element` with the number of each dimension.
+  std::string vector_of(const std::function<double(std::uint32_t)>& element) const {
+    std::string vector;
+    for (std::uint32_t i = 0; i < options.space.dimension; ++i)
+      CHECK(append_element(Element::float32, element(i), vector));
+    return vector;
+  }
+
   void put(Owner owner, std::string vector = "") {
     erase(owner);
-    if (vector.empty()) vector = draw_vector(rng, options.space);
+    if (vector.empty()) vector = draw();
     items[owner] = {graph->add(vector, owner), vector};
   }
   void erase(Owner owner) {
@@ -130,25 +140,25 @@ class Collection {
     for (Graph::Job job; (job = graph->next_job()); ++jobs) job();
     return jobs;
   }
-  std::set<Owner> search(Bytes vector, std::size_t width) const {
+  std::set<Owner> search(Bytes vector, std::size_t width, std::size_t count = 0) const {
     const Target target = graph->nodes().coder().target_of(vector);
-    const auto found = graph->search(target, width, {}, SIZE_MAX);
+    const auto found = graph->search(target, {width, count}, {}, SIZE_MAX);
     std::set<Owner> owners;
     for (const Neighbour& each : *found)
       EXPECT_TRUE(owners.insert(graph->nodes().owner(each.node)).second);
     return owners;
   }
-  // The share of the best five that a search of width 15 finds.
-  double recall() {
+  // The share of the best five that a search finds.
+  double recall(std::size_t width = 15) {
     int hits = 0;
     for (int i = 0; i < 30; ++i) {
-      const std::string query = draw_vector(rng, options.space);
+      const std::string query = draw();
       const Probe probe(graph->nodes().coder(), query);
       std::vector<std::pair<double, Owner>> all;
       for (const auto& [owner, item] : items)
         all.emplace_back(probe.distance_to(item.second), owner);
       std::ranges::partial_sort(all, all.begin() + 5);
-      const std::set<Owner> found = search(query, 15);
+      const std::set<Owner> found = search(query, width, 5);
       for (std::size_t k = 0; k < 5; ++k) hits += found.contains(all[k].second) ? 1 : 0;
     }
     return hits / 150.0;
@@ -171,6 +181,7 @@ class Collection {
 
   const GraphOptions options;
   Rng rng{1};
+  std::function<std::string()> draw = [this] { return draw_vector(rng, options.space); };
   std::shared_ptr<Graph> graph = std::make_shared<Graph>(options);
   std::map<Owner, std::pair<NodeId, std::string>> items;
 };
@@ -189,7 +200,7 @@ TEST(Graph, recall_lasts_through_churn_and_removed_nodes_are_freed) {
     }
     (void)all.rest();
     EXPECT_GE(all.recall(), 0.96);
-    EXPECT_LE(all.graph->memory_bytes(), bytes + 2 * all.graph->nodes().page_bytes());
+    EXPECT_LE(all.graph->memory_bytes(), bytes + bytes / 4);
     for (Owner owner = 0; owner < 400; ++owner) {
       all.erase(owner);
       if (owner % 7 == 0) (void)all.rest();
@@ -218,18 +229,151 @@ TEST(Graph, a_saved_graph_spares_the_linking_and_a_damaged_one_only_costs_time) 
   EXPECT_GE(all.recall(), 0.96);
 }
 
+TEST(Graph, removed_nodes_give_their_memory_back_wherever_they_lie) {
+  Collection all(40);
+  for (Owner owner = 0; owner < 3000; ++owner) all.put(owner);
+  (void)all.rest();
+  const std::size_t full = all.graph->memory_bytes();
+  EXPECT_EQ(all.graph->passing_bytes(), 0U);
+  all.erase(1);
+  EXPECT_EQ(all.graph->passing_bytes(), 0U) << "no sweep is due for one node";
+  for (Owner owner = 0; owner < 3000; ++owner) {
+    if (owner % 4 != 0) all.erase(owner);
+    if (owner == 1000) all.graph->next_job()();
+  }
+  EXPECT_LT(all.graph->memory_bytes() - all.graph->passing_bytes(), full * 2 / 5);
+  (void)all.rest();
+  EXPECT_LT(all.graph->memory_bytes(), full * 2 / 5);
+  EXPECT_EQ(all.graph->passing_bytes(), 0U);
+  EXPECT_GE(all.recall(), 0.96);
+}
+
+TEST(Graph, a_saved_graph_is_passing_memory_until_its_links_are_in_place) {
+  Collection all(8);
+  for (Owner owner = 0; owner < 1200; ++owner) all.put(owner);
+  (void)all.rest();
+  const std::vector<std::string> pieces = all.save();
+  all.load(pieces);
+  EXPECT_GT(all.graph->passing_bytes(), pieces[0].size() + pieces[1].size() + 1200 * 24);
+  (void)all.rest();
+  EXPECT_EQ(all.graph->passing_bytes(), 0U);
+}
+
+TEST(Graph, the_inner_product_takes_only_links_that_were_chosen_for_it) {
+  Collection by_distance(8), by_product(8, Metric::inner_product);
+  for (Collection* const each : {&by_distance, &by_product})
+    for (Owner owner = 0; owner < 600; ++owner) each->put(owner);
+  const int jobs = std::min(by_distance.rest(), by_product.rest());
+  by_product.load(by_product.save());
+  EXPECT_LE(by_product.rest(), 2);
+  by_product.load(by_distance.save());
+  EXPECT_GE(by_product.rest(), jobs);
+}
+
+// Such are the factors of a recommender. A few long vectors are the best for all queries.
+TEST(Graph, recall_holds_for_the_inner_product_of_non_negative_vectors) {
+  for (const std::uint32_t dimension : {24U, 300U}) {
+    Collection all(dimension, Metric::inner_product);
+    all.draw = [&] {
+      double weights[12];
+      for (double& each : weights) each = -std::log(1 - all.rng.unit());
+      Rng mix(7);
+      return all.vector_of([&](auto) {
+        double sum = 0;
+        for (const double each : weights) sum += each * std::pow(mix.unit(), 4);
+        return sum;
+      });
+    };
+    for (Owner owner = 0; owner < 1500; ++owner) all.put(owner);
+    (void)all.rest();
+    EXPECT_GE(all.recall(), 0.96);
+    EXPECT_EQ(all.search(all.draw(), 1500).size(), 1500U) << "the short ones are reached too";
+    for (Owner owner = 0; owner < 1000; ++owner) {
+      all.erase(owner);
+      (void)all.rest();
+    }
+    EXPECT_GE(all.recall(), 0.96);
+  }
+}
+
+TEST(Graph, recall_holds_for_vectors_of_very_different_lengths) {
+  for (const Metric metric : {Metric::l2, Metric::inner_product, Metric::cosine}) {
+    Collection all(12, metric);
+    all.draw = [&] {
+      const double length = std::exp(1.5 * all.rng.unit());
+      return all.vector_of([&](auto) { return length * (all.rng.unit() - 0.5); });
+    };
+    for (Owner owner = 0; owner < 1200; ++owner) all.put(owner);
+    (void)all.rest();
+    EXPECT_GE(all.recall(40), 0.95);
+    for (Owner owner = 0; owner < 840; ++owner) {
+      all.erase(owner);
+      (void)all.rest();
+    }
+    EXPECT_GE(all.recall(40), 0.95);
+  }
+}
+
+// The clusters are tight, and unrelated to each other.
+std::string draw_near(Collection& all, std::uint64_t cluster) {
+  Rng centre(cluster + 1);
+  return all.vector_of([&](auto) { return centre.unit() - 0.5 + 0.06 * (all.rng.unit() - 0.5); });
+}
+
+// A cluster is larger than the width, so a walk that begins in another one is lost.
+TEST(Graph, clusters_are_found_also_after_the_oldest_have_been_removed) {
+  constexpr Owner kClusters = 30, kSize = 120, kRemoved = 21;
+  for (const Metric metric : {Metric::l2, Metric::inner_product, Metric::cosine}) {
+    Collection all(32, metric);
+    all.draw = [&] { return draw_near(all, kRemoved + all.rng.below(kClusters - kRemoved)); };
+    for (Owner owner = 0; owner < kClusters * kSize; ++owner) {
+      all.put(owner, draw_near(all, owner / kSize));
+      (void)all.rest();
+    }
+    EXPECT_GE(all.recall(100), 0.98);
+    for (Owner owner = 0; owner < kRemoved * kSize; ++owner) {
+      all.erase(owner);
+      (void)all.rest();
+    }
+    EXPECT_GE(all.recall(100), 0.98);
+  }
+}
+
+TEST(Graph, a_search_widens_in_a_cluster_that_is_finer_than_the_codes) {
+  for (const Metric metric : {Metric::l2, Metric::inner_product, Metric::cosine}) {
+    Collection all(256, metric);
+    all.draw = [&] { return draw_near(all, all.rng.below(3)); };
+    for (Owner owner = 0; owner < 450; ++owner) all.put(owner);
+    (void)all.rest();
+    EXPECT_GE(all.recall(), 0.9);
+  }
+}
+
+TEST(Graph, links_are_taken_in_portions_and_the_audit_joins_what_they_leave_apart) {
+  constexpr NodeId kRing = 100;
+  Collection all(8);
+  for (Owner owner = 0; owner < 3 * kRing; ++owner) all.graph->add(all.draw(), owner, 0);
+  for (NodeId first = 0; first < 3 * kRing; first += kRing) {
+    std::vector<NodeId> ring(kRing);
+    std::iota(ring.begin(), ring.end(), first);
+    const auto lists = [&](const SavedGraph::Visit& visit) {
+      for (const NodeId node : ring) visit(node, 0, {first + (node + 1) % kRing}, 0);
+    };
+    all.graph->take_links(lists, ring);
+  }
+  EXPECT_EQ(all.graph->unlinked(), 0U);
+  EXPECT_EQ(all.search(all.draw(), 3 * kRing).size(), kRing);
+  for (int i = 0; i < 2 * int{kRing}; ++i) all.graph->work_now(4, 40);
+  EXPECT_EQ(all.search(all.draw(), 3 * kRing).size(), 3 * kRing);
+}
+
 void expect_that_equal_vectors_hide_none(Metric metric, float element, bool come_first) {
   Collection all(12, metric);
-  const auto vector_of = [](const auto& draw) {
-    std::string vector;
-    for (int i = 0; i < 12; ++i) CHECK(append_element(Element::float32, draw(), vector));
-    return vector;
-  };
-  const std::string same = vector_of([&] { return element; });
+  const std::string same = all.vector_of([&](auto) { return element; });
   std::vector<Owner> others;
   for (Owner owner = 0; owner < 900; ++owner) {
     const bool is_same = come_first ? owner < 600 : owner % 3 != 0;
-    all.put(owner, is_same ? same : vector_of([&] { return all.rng.unit() - 0.5; }));
+    all.put(owner, is_same ? same : all.vector_of([&](auto) { return all.rng.unit() - 0.5; }));
     if (!is_same) others.push_back(owner);
     (void)all.rest();
   }

@@ -1,15 +1,20 @@
-// Nodes: where the nodes of a graph lie in memory. It owns nothing, and can be copied.
+// Nodes: the memory of the nodes of a graph.
 //
-// Layout     The nodes lie in pages. Each has its links of the lowest level, its Head and its code.
-//            A list of links ends at its capacity, or at the first kNoNode.
+// Layout     Each node has its links of the lowest level, its Head, its code and its number. A list
+//            of links ends at its capacity, or at the first kNoNode.
+//            The nodes lie in pages without gaps, because the last one moves into the place of one
+//            that is erased. Erasing any nodes therefore gives their memory back. A table leads
+//            from the number of a node to its address. Neither grows by being copied.
 // Threads    One thread may change the links of nodes while others read them. A reader can then see
-//            a mixture of the old and the new list, in which every link is valid.
+//            a mixture of the old and the new list, in which every link is valid. insert() may run
+//            beside threads that use only the older nodes. erase() must run alone.
 #pragma once
 
-#include <algorithm>
+#include <array>
 #include <atomic>
 #include <bit>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -48,19 +53,23 @@ class Nodes {
     std::atomic<Owner> owner = kNoOwner;
   };
 
-  explicit Nodes(const GraphOptions& options)
-      : coder_(options),
-        links_(options.links),
-        head_at_(2 * sizeof(Link) * options.links),
-        code_bytes_(coder_.code_bytes()),
-        stride_((head_at_ + sizeof(Head) + code_bytes_ + 7) / 8 * 8),
-        page_bytes_(std::max<std::size_t>(options.page_bytes_min, std::bit_ceil(16 * stride_))),
-        shift_(static_cast<unsigned>(std::bit_width(page_bytes_ / stride_))) {}
+  explicit Nodes(const GraphOptions& options);
+  ~Nodes();
+  Nodes(const Nodes&) = delete;
+  Nodes& operator=(const Nodes&) = delete;
+
+  // Returns the lowest free number. The node has no links, no owner and no code yet.
+  NodeId insert(unsigned level);
+  void erase(NodeId node);
+  bool contains(NodeId node) const { return node < limit_ && start(node) != nullptr; }
+  NodeId limit() const { return limit_; }                // all nodes have lower numbers
+  std::size_t bytes_of_node() const { return stride_; }  // without the links of upper levels
+  std::size_t memory_bytes() const;
 
   const Coder& coder() const { return coder_; }
   std::size_t capacity(unsigned level) const { return level == 0 ? 2 * links_ : links_; }
 
-  char* start(NodeId node) const { return pages[page_of(node)] + slot_of(node) * stride_; }
+  char* start(NodeId node) const { return address(node); }
   Head& head(NodeId node) const { return *reinterpret_cast<Head*>(start(node) + head_at_); }
   char* code(NodeId node) const { return start(node) + head_at_ + sizeof(Head); }
   Owner owner(NodeId node) const { return head(node).owner.load(std::memory_order_relaxed); }
@@ -82,19 +91,33 @@ class Nodes {
     prefetch_line(code + code_bytes_ - 1);
   }
 
-  // The number of a node consists of those of its page and of its slot, so some are never used.
-  std::size_t page_bytes() const { return page_bytes_; }
-  std::size_t slots_of_page() const { return page_bytes_ / stride_; }
-  std::size_t page_of(NodeId node) const { return node >> shift_; }
-  std::size_t slot_of(NodeId node) const { return node & ((1U << shift_) - 1); }
-  std::size_t first_of(std::size_t page) const { return page << shift_; }
-
-  std::vector<char*> pages;  // null where there is none
-
  private:
-  Coder coder_;
-  std::size_t links_, head_at_, code_bytes_, stride_, page_bytes_;
-  unsigned shift_;
+  // The table consists of parts, each of which is twice as long as the one before.
+  static constexpr unsigned kBitsOfFirstPart = 6;
+  static constexpr std::size_t kFirstPart = 1U << kBitsOfFirstPart;
+  static unsigned part_of(NodeId node) {
+    return (63U ^ static_cast<unsigned>(std::countl_zero(node + kFirstPart))) - kBitsOfFirstPart;
+  }
+  char*& address(NodeId node) const {
+    const unsigned part = part_of(node);
+    return table_[part][(node + kFirstPart) ^ (kFirstPart << part)];
+  }
+
+  struct Page {
+    char* start;
+    std::uint32_t bytes, count;
+  };
+  NodeId take_number();
+  void give_number_back(NodeId node);
+  char* take_place();
+
+  const Coder coder_;
+  const std::size_t links_, head_at_, code_bytes_, stride_;
+  std::array<std::unique_ptr<char*[]>, 33 - kBitsOfFirstPart> table_;
+  NodeId limit_ = 0;
+  std::vector<NodeId> free_numbers_;  // a heap; those from `limit_` on do not count
+  std::vector<Page> pages_;
+  std::size_t bytes_ = 0;  // of the pages, the table and the upper links
 };
 
 }  // namespace banyan::vectors

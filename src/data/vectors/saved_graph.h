@@ -6,6 +6,8 @@
 //              the number of links. For each node there follow its number, its fingerprint, and for
 //              each level the count and the numbers of its links (base/packing.h). The numbers of
 //              the nodes ascend through all pieces. A piece holds neither keys nor vectors.
+//              With the inner product, 1024 is added to the number of links. Versions that chose
+//              such links in another way thus ignore ours, and we ignore theirs.
 // Threads      None. The pieces can be shared once the last one has been added.
 // Failure      A damaged piece is left out, and so is everything from the first node that is out of
 //              order, which belongs to the graph of another shard.
@@ -15,7 +17,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "data/vectors/nodes.h"
@@ -29,8 +30,9 @@ class SavedGraph {
   // Requires: the nodes ascend.
   static std::string make_piece(const Nodes& nodes, std::span<const NodeId> some);
 
-  void add_piece(Bytes piece);
+  void add_piece(Bytes piece);  // requires: nothing has been claimed
   std::shared_ptr<const Pieces> pieces() const { return pieces_; }
+  std::size_t memory_bytes() const;  // at its peak, while for_each_list() runs
   bool suits(const GraphOptions& options) const;
 
   // Returns false if there is no such node, or no further one.
@@ -42,19 +44,24 @@ class SavedGraph {
 
  private:
   struct Record {
-    const char* lists;
+    const char* lists;  // the fingerprint lies in front of them
     NodeId saved;
     NodeId claimant = kNoNode;
-    std::uint32_t next_twin;  // the next record with the same fingerprint
-    std::uint32_t level;
+    std::uint32_t next = kNoNode;  // in its chain
     std::uint32_t lists_bytes = 0;
+
+    std::uint64_t fingerprint() const { return load<std::uint64_t>(lists - sizeof(std::uint64_t)); }
   };
+  std::uint32_t& chain_of(std::uint64_t fingerprint);
+  void add_record(const Record& record);
 
   std::shared_ptr<Pieces> pieces_ = std::make_shared<Pieces>();
+  std::size_t piece_bytes_ = 0;
   std::uint64_t links_ = 0;
+  bool is_of_products_ = false;
   bool is_closed_ = false;
-  std::vector<Record> records_;
-  std::unordered_map<std::uint64_t, std::uint32_t> unclaimed_;  // by fingerprint
+  std::deque<Record> records_;
+  std::vector<std::uint32_t> chains_;  // a hash table of the unclaimed records
 };
 
 std::uint64_t fingerprint_of(Bytes bytes);

@@ -39,8 +39,7 @@ struct GraphOptions {
   // The links of a node on each upper level. It has twice as many on the lowest one. With 0, there
   // is no graph, and every search compares all vectors.
   std::uint32_t links = 0;
-  std::uint32_t build_width = 0;            // the candidates from which a node's links are chosen
-  std::uint32_t page_bytes_min = 64 << 10;  // even a graph with one node takes a page
+  std::uint32_t build_width = 0;  // the candidates from which a node's links are chosen
   bool operator==(const GraphOptions&) const = default;
 };
 

@@ -250,7 +250,7 @@ std::unique_ptr<Matcher> match_distances(const Measure& measure, const Query& qu
                                          std::size_t listed_max) {
   const double radius = query.high, with_margin = radius + std::abs(radius) * query.low;
   for (std::size_t width = 64; width <= listed_max; width *= 4) {
-    const auto found = measure.walk(width, {}, measure.bounds_at_once());
+    const auto found = measure.walk({width}, {}, measure.bounds_at_once());
     if (!found) break;
     const auto is_beyond = [&](const Measure::Near& each) { return each.distance > with_margin; };
     if (std::cmp_less(2 * std::ranges::count_if(*found, is_beyond), width)) continue;

@@ -73,7 +73,7 @@ void Measure::compute_distances(std::span<Near> some) const {
   for (std::size_t i = 0; i < count; ++i) some[i].distance = distance_in(*entries[i]);
 }
 
-std::optional<std::vector<Measure::Near>> Measure::walk(std::size_t width,
+std::optional<std::vector<Measure::Near>> Measure::walk(vectors::Breadth breadth,
                                                         const std::function<bool(DocId)>& admit,
                                                         std::size_t budget) const {
   const vectors::Graph& graph = vectors_.graph();
@@ -81,7 +81,7 @@ std::optional<std::vector<Measure::Near>> Measure::walk(std::size_t width,
   if (!graph.has_links() || graph.unlinked() > bounds_at_once()) return std::nullopt;
   vectors::Admit admit_node;
   if (admit) admit_node = [&](vectors::NodeId node) { return admit(nodes.owner(node)); };
-  const auto found = graph.search(probe_.target(), width, admit_node, budget);
+  const auto found = graph.search(probe_.target(), breadth, admit_node, budget);
   if (!found) return std::nullopt;
   std::vector<Near> all;
   all.reserve(found->size());

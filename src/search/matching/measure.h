@@ -40,10 +40,11 @@ class Measure {
   double distance(DocId doc) const;
   void prefetch_codes(DocId doc) const;
 
-  // Returns up to `width` documents from the graph, with their bounds. The result is nullopt if
+  // Returns the nearest documents from the graph, with their bounds. The result is nullopt if
   // there is no graph, if too much of it is not linked yet, or if the walk would compute more than
   // `budget` bounds.
-  std::optional<std::vector<Near>> walk(std::size_t width, const std::function<bool(DocId)>& admit,
+  std::optional<std::vector<Near>> walk(vectors::Breadth breadth,
+                                        const std::function<bool(DocId)>& admit,
                                         std::size_t budget) const;
   // Replaces documents with bounds by the nearest `count` of them with their distances, in order.
   void keep_nearest(std::vector<Near>& all, std::size_t count) const;

@@ -36,7 +36,8 @@ void NearestSearch::collect(bool computes_bounds) {
 // repeated with a greater width.
 bool NearestSearch::walk(const std::function<bool(DocId)>& admit, std::size_t budget) {
   for (std::size_t width = width_; width <= 16 * width_; width *= 4) {
-    std::optional<std::vector<Measure::Near>> found = measure_.walk(width, admit, budget);
+    std::optional<std::vector<Measure::Near>> found =
+        measure_.walk(breadth_of(width), admit, budget);
     if (!found) break;
     if (found->size() < count_) continue;
     found_ = *std::move(found);
@@ -57,7 +58,8 @@ Result<bool> NearestSearch::walk_and_filter(const std::function<bool(DocId)>& ad
   const std::size_t widest = std::max(2 * width_, matches_max.value_or(0) / (4 * kBoundsOfWidth));
   std::size_t width = width_ * measure_.vector_count() / (matches_max.value_or(0) + 1);
   for (width = std::max(width, width_) * 5 / 4; matches_max && width <= widest;) {
-    std::optional<std::vector<Measure::Near>> near = measure_.walk(width, admit, walk_budget());
+    std::optional<std::vector<Measure::Near>> near =
+        measure_.walk(breadth_of(width), admit, walk_budget());
     if (!near) break;
     std::ranges::sort(*near, {}, &Measure::Near::doc);
     std::vector<DocId> documents;

@@ -29,6 +29,8 @@ class NearestSearch {
   void collect(bool computes_bounds);
   bool walk(const std::function<bool(DocId)>& admit, std::size_t budget);
   Result<bool> walk_and_filter(const std::function<bool(DocId)>& admit, UnixMs now);
+  // A walk is wider than `width_` if only a share of what it finds is of use.
+  vectors::Breadth breadth_of(std::size_t width) const { return {width, count_ * width / width_}; }
   std::size_t walk_budget() const;
   bool choose_among(std::span<const Hits::Hit> matches);
 
