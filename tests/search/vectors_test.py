@@ -60,6 +60,49 @@ def test_a_new_vector_is_found_at_once_and_a_removed_one_never(nodes: Nodes):
     wait_until(lambda: float(index_info(node)["vector_index_sz_mb"]) == 0, "the graph is freed")
 
 
+def used_bytes(node: Node) -> int:
+    return int(node.info("memory")["used_memory"])
+
+
+def settled_cache(nodes: Nodes, count: int) -> tuple[Node, int]:
+    """Returns a server with so many vectors, and the memory that it has used without them."""
+    node = nodes.banyan(maxmemory_policy="allkeys-random", repl_diskless_sync_delay=0)
+    node.call(*definition())
+    empty = used_bytes(node)
+    fill(node, count)
+    wait_settled(node)
+    return node, empty
+
+
+def wait_settled(node: Node) -> None:
+    wait_linked(node)
+    wait_until(lambda: node.info("memory")["mem_lazyfree_pending"] == "0", "all is freed")
+
+
+def test_a_quarter_of_the_memory_keeps_nearly_a_quarter_of_the_vectors(nodes: Nodes):
+    count = 10_000
+    node, empty = settled_cache(nodes, count)
+    limit = empty + (used_bytes(node) - empty) // 4
+    node.call("CONFIG", "SET", "maxmemory", limit)
+    wait_until(lambda: used_bytes(node) < 1.02 * limit, "the memory has been freed")
+    wait_settled(node)
+    assert node.call("DBSIZE") > count / 8
+
+
+def test_a_saved_graph_costs_a_full_cache_no_keys(nodes: Nodes):
+    count = 20_000
+    node, _ = settled_cache(nodes, count)
+    limit = used_bytes(node) + 500_000
+    node.call("SAVE")
+    node.kill()
+    node.start("--maxmemory", str(limit))
+    # The server looks for an excess before each write.
+    wait_until(lambda: node.call("SET", "key", 1) and index_info(node)["indexing"] == 0,
+               "the keys are indexed")
+    wait_settled(node)
+    assert node.call("DBSIZE") == count + 1
+
+
 def saved_links(node: Node) -> dict[bytes, set[bytes]]:
     """The lowest level of the graph in a new snapshot, by the fingerprints of the vectors."""
     node.call("SAVE")

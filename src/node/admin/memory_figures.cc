@@ -186,7 +186,7 @@ std::string memory_info(Node& node) {
              "lazyfree_pending_objects:{}\r\nlazyfreed_objects:{}\r\n",
              m.not_counted, m.backlog, m.replication_buffers, m.clients_replicas, m.clients_normal,
              m.cluster_links, m.aof_buffer, m.transfers, m.tracking, m.site, m.receipts,
-             node.metrics().bytes_to_free.load(), node.defragmentation().effort(),
+             node.eviction().bytes_being_freed(), node.defragmentation().effort(),
              node.metrics().keys_to_free.load(), node.metrics().keys_freed.load());
 }
 

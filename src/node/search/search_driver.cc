@@ -29,7 +29,8 @@ void SearchDriver::merge(unsigned database, const search::Catalog& change,
                          const search::Indexes::Merging& how) {
   store::TableSet& tables = node_.keyspace().database(database);
   if (tables.observer() == nullptr)
-    tables.set_observer(std::make_unique<search::Indexes>(node_.keyspace(), tables, has_work_));
+    tables.set_observer(
+        std::make_unique<search::Indexes>(node_.keyspace(), tables, has_work_, passing_));
   search::Indexes& indexes = *indexes_of(database);
   auto gone = indexes.merge(change, how);
   if (!gone.empty())

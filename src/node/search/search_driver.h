@@ -27,6 +27,8 @@ class SearchDriver {
   std::map<unsigned, std::string> catalogs() const;
   // The memory that one query may use.
   std::size_t query_bytes_max() const;
+  // The memory that the graphs are about to free. Any thread.
+  std::uint64_t passing_bytes() const { return passing_->bytes(); }
 
   // These two functions must be called alone on the node. The second is for data that have just
   // been loaded, whose indexes refuse queries until they are complete.
@@ -53,6 +55,7 @@ class SearchDriver {
   Node& node_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
   std::atomic<bool> wants_linking_ = false;
+  const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;
   bool is_linking_ = false;

@@ -8,6 +8,7 @@
 #include "dispatch/scripts.h"
 #include "node/clients/metrics.h"
 #include "node/log/log_history.h"
+#include "node/search/search_driver.h"
 #include "node/storage/active_expiry.h"
 #include "resp/by_server.h"
 
@@ -152,10 +153,14 @@ std::int64_t Eviction::excess() const {
   const std::int64_t excess = static_cast<std::int64_t>(used) - budget_.limit + guard_.reduction();
   if (excess <= 0) return excess;
   const std::int64_t counted =
-      excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(bytes_not_counted());
+      excess - bytes_being_freed() - static_cast<std::int64_t>(bytes_not_counted());
   if (counted <= 0) return counted;
   // Another thread may have freed megabytes of what is not counted between the two readings.
   return counted - static_cast<std::int64_t>(used - std::min(used, node_.env().allocated_bytes()));
+}
+
+std::int64_t Eviction::bytes_being_freed() const {
+  return node_.metrics().bytes_to_free + static_cast<std::int64_t>(node_.search().passing_bytes());
 }
 
 std::uint64_t Eviction::bytes_not_counted() const {

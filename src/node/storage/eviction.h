@@ -74,6 +74,8 @@ class Eviction final : public dispatch::MemoryLimit {
   // Those, and what is kept for snapshots, replicas, the append-only file and other sites.
   std::uint64_t bytes_not_counted() const;
   std::int64_t counted_bytes() const;
+  // In the background: deleted values, and what the graphs of vectors no longer need.
+  std::int64_t bytes_being_freed() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
  private:

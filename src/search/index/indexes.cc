@@ -10,10 +10,11 @@ constexpr std::int64_t kWorkOfVisit = 10, kWorkOfIndexing = 200, kWorkOfIndexedB
 }  // namespace
 
 Indexes::Indexes(const store::Keyspace& keyspace, const store::TableSet& tables,
-                 std::atomic<bool>& has_work)
+                 std::atomic<bool>& has_work, std::shared_ptr<store::TransferMemory> passing)
     : keyspace_(keyspace),
       tables_(tables),
       has_work_(has_work),
+      passing_(std::move(passing)),
       pending_(keyspace.partition_count()) {}
 
 Index* Indexes::find(Bytes name) const {
@@ -58,7 +59,16 @@ std::vector<std::unique_ptr<Index>> Indexes::merge(const Catalog& change, const 
     if (std::ranges::any_of(index->definition().fields, &Field::has_graph))
       with_graphs_.push_back(index.get());
   }
+  count_passing();
   return gone;
+}
+
+void Indexes::count_passing() {
+  std::size_t bytes = 0;
+  for (Index* const index : with_graphs_)
+    index->for_each_graph(
+        [&](const Field&, vectors::Graph& graph) { bytes += graph.passing_bytes(); });
+  passing_.set(bytes);
 }
 
 void Indexes::take_jobs(std::vector<vectors::Graph::Job>& jobs) {
@@ -68,6 +78,7 @@ void Indexes::take_jobs(std::vector<vectors::Graph::Job>& jobs) {
       if (!index->scan) graph.end_loading();
       if (vectors::Graph::Job job = graph.next_job()) jobs.push_back(std::move(job));
     });
+  count_passing();
 }
 
 // Returns null if no index covers the entry. Otherwise the key has a record afterwards.
@@ -117,6 +128,7 @@ void Indexes::before_removal(std::uint32_t table, const store::Entry& entry) {
   Pending& pending = pending_of(table);
   const std::lock_guard lock(mutex_);
   update(pending, *record, nullptr, 0);
+  count_passing();
   const bool is_last = record == &pending.records.back();
   record->size = record->key_size;
   if (!is_last) return;
@@ -181,6 +193,7 @@ void Indexes::settle_locked(const store::LockSet& partitions, UnixMs now) {
   });
   for (unsigned word = 0; word < pending_.size() / 64; ++word)
     if (partitions.word(word) != 0) unsettled_[word].fetch_and(~partitions.word(word));
+  count_passing();
 }
 
 std::optional<std::uint32_t> Indexes::table_to_scan() const {

@@ -4,7 +4,8 @@
 //               partition. *Settling* the partition compares them with the present values, and
 //               updates the indexes. The node does that at the end of each turn, and every query
 //               does it first. A removed key leaves the indexes at once, so that eviction sees how
-//               much memory it has freed.
+//               much memory it has freed. What a graph can free only later is *passing* memory,
+//               which eviction does not count.
 // Invariants    After all partitions have been settled, an index whose scan is complete has exactly
 //               the keys that it covers.
 // Threads       A partition's list is under the lock of that partition. The indexes are under
@@ -15,6 +16,7 @@
 #include <atomic>
 #include <shared_mutex>
 
+#include "data/store/transfer_memory.h"
 #include "search/index/index.h"
 #include "search/index/saved_graphs.h"
 #include "search/schema/catalog.h"
@@ -24,9 +26,9 @@ namespace banyan::search {
 class Indexes final : public store::ValueObserver {
  public:
   // `tables` must be those that get this observer. `has_work` is set when there is something to
-  // settle.
+  // settle. `passing` is charged with what the graphs are about to free.
   Indexes(const store::Keyspace& keyspace, const store::TableSet& tables,
-          std::atomic<bool>& has_work);
+          std::atomic<bool>& has_work, std::shared_ptr<store::TransferMemory> passing);
 
   // Returns null if the database has never had an index.
   static Indexes* of(const store::TableSet& tables) {
@@ -94,12 +96,14 @@ class Indexes final : public store::ValueObserver {
   Record* find_record(std::uint32_t table, const store::Entry& entry, bool captures);
   Pending& pending_of(std::uint32_t table) { return pending_[table % pending_.size()]; }
   void update(const Pending& pending, const Record& record, const store::Entry* entry, UnixMs now);
+  void count_passing();
   void settle_locked(const store::LockSet& partitions, UnixMs now);
   void scan_locked(Index& index, UnixMs now, std::int64_t& work);
 
   const store::Keyspace& keyspace_;
   const store::TableSet& tables_;
   std::atomic<bool>& has_work_;
+  store::Charge passing_;
   Catalog catalog_;
   std::map<std::string, std::unique_ptr<Index>, std::less<>> by_name_;
   std::vector<Index*> all_, with_graphs_;

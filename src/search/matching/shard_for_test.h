@@ -14,7 +14,8 @@ class ShardForTest : public commands::Harness {
   Indexes& indexes() {
     store::TableSet& tables = keyspace.database(0);
     if (tables.observer() == nullptr)
-      tables.set_observer(std::make_unique<Indexes>(keyspace, tables, has_work_));
+      tables.set_observer(std::make_unique<Indexes>(keyspace, tables, has_work_,
+                                                    std::make_shared<store::TransferMemory>()));
     return *Indexes::of(tables);
   }
   Result<> define(const Words& words) {
