@@ -14,7 +14,7 @@ inline constexpr std::int64_t kWidthMax = 1'000'000;
 struct VectorOptions {
   vectors::GraphOptions graph = {};
   // The defaults of queries: EF_RUNTIME and EPSILON.
-  std::uint32_t extra_width = 10;
+  std::uint32_t extra_width = 100;
   double epsilon = 0.01;
 
   bool is_flat() const { return graph.links == 0; }
