@@ -2,6 +2,7 @@
 // to that match and to nothing else.
 #include "base/check.h"
 #include "data/documents/parser.h"
+#include "data/documents/recipe.h"
 #include "data/json_path/selector.h"
 
 using namespace banyan;
@@ -18,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   matches->resize(std::min<std::size_t>(matches->size(), 100));
   json_path::keep_outermost(*matches);
   for (const json_path::Match& match : *matches) {
-    const std::string text = json_path::path_of(match.location());
+    const std::string text = documents::path_of(match.location());
     const auto logged = json_path::parse_path(text);
     CHECK(logged && logged->is_static());
     const auto found = json_path::Selector(document->root()).select(logged->segments);

@@ -12,6 +12,7 @@
 #include "data/persist/value_module.h"
 #include "data/sketches/dump_chunks.h"
 #include "data/values/opaque_body.h"
+#include "loaded_value.h"
 
 namespace {
 
@@ -83,18 +84,13 @@ std::string written(const store::Entry& entry, std::size_t work) {
 }
 
 void load_and_use(std::uint64_t id, Bytes payload) {
-  RdbReader reader(payload);
-  const auto loaded = load_module_value(reader, id, "key", {1, 2});
+  const auto loaded = load_operands(id, payload);
   if (!loaded) return;
-  const OwnedEntry entry(*loaded);
+  const OwnedEntry& entry = *loaded;
   for (int round = 0; round < 2; ++round) {
     const std::string saved = written(*entry, 1 + payload.size() % 90);
-    RdbReader again_reader(saved);
-    const auto again_id = again_reader.length();
-    const auto again = load_module_value(again_reader, *again_id, "key", {1, 2});
-    CHECK(again && again_reader.at_end());
-    const OwnedEntry second(*again);
-    CHECK(written(*second, ValueProgress::kAllWork) == saved);
+    const auto again = load_both_ways(RdbType::module_2, saved);
+    CHECK(again && written(**again, ValueProgress::kAllWork) == saved);
     use(*entry);
   }
 }

@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "data/persist/value_stream.h"
+#include "data/values/stream.h"
+#include "loaded_value.h"
 
 namespace {
 
@@ -29,9 +31,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   constexpr RdbType kTypes[] = {RdbType::stream_with_producers, RdbType::stream_with_released,
                                 RdbType::stream_listpacks_3, RdbType::stream_listpacks,
                                 RdbType::stream_listpacks_2};
-  RdbReader reader(Bytes(reinterpret_cast<const char*>(data) + 1, size - 1));
-  auto stream = load_stream(reader, kTypes[data[0] % std::size(kTypes)]);
-  if (!stream) return 0;
+  const auto entry = load_both_ways(kTypes[data[0] % std::size(kTypes)],
+                                    {reinterpret_cast<const char*>(data) + 1, size - 1});
+  if (!entry) return 0;
+  StreamValue* const stream = &Stream::of((*entry)->body());
   CHECK(walk(*stream, false) == stream->size());
   CHECK(walk(*stream, true) == stream->size());
   std::string written;
@@ -39,10 +42,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   do {
     progress.work = 1 + size % 64 * 40;
   } while (!append_stream(written, *stream, Compression::off, progress));
-  RdbReader again_reader(written);
-  const auto again =
-      load_stream(again_reader, stream_rdb_type(*stream, config::RdbFormat::automatic));
-  CHECK(again && again_reader.at_end() && again->size() == stream->size());
+  const auto again = load_both_ways(rdb_type(**entry), written);
+  CHECK(again && Stream::of((*again)->body()).size() == stream->size());
 
   const Bytes words[] = {"field", "value"};
   if (const auto id = StreamValue::next_id(stream->last_id(), 0)) stream->append(*id, words, {});

@@ -1,6 +1,7 @@
 #include "changes/key_json.h"
 
 #include "data/documents/text.h"
+#include "data/persist/large_value.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
 #include "data/values/hash_value.h"
@@ -176,9 +177,7 @@ void write_value(json::Writer& out, const store::Entry& entry) {
 
 Result<persist::OwnedEntry> load_entry(const persist::RdbKey& key) {
   const values::EncodingLimits limits;
-  persist::RdbReader reader(key.payload, key.payload_offset);
-  TRY(store::Entry * loaded,
-      persist::load_value(reader, key.type, key.key, {.limits = limits, .keep_expired = true}));
+  TRY(store::Entry * loaded, persist::load_value(key, {.limits = limits, .keep_expired = true}));
   return persist::OwnedEntry(loaded);
 }
 

@@ -167,17 +167,17 @@ def test_events_and_rights_have_the_names_of_redis(nodes: Nodes):
 
 def test_a_short_command_cannot_take_unbounded_memory(nodes: Nodes):
     node = nodes.banyan()
-    store(node, "k", [0] * 1000)
-    text, union = json.dumps("s" * 1_000_000), "$[" + "0," * 999 + "0]"
+    store(node, "k", [0] * 3000)
+    text, union = json.dumps("s" * 1_000_000), "$[" + "0," * 2999 + "0]"
     for path in "$.*", union:
-        assert "at most 500 MiB" in node.error_of("JSON.SET", "k", path, text)
+        assert "at most 2048 MiB" in node.error_of("JSON.SET", "k", path, text)
     assert "would be longer" in node.error_of("JSON.GET", "k", "INDENT", text)
     patch = json.dumps({text: {str(i): i for i in range(1000)}})
     assert "too much work" in node.error_of("JSON.MERGE", "k", "$", patch)
     node.call("CONFIG", "SET", "maxmemory", "40mb")
     assert "OOM" in node.error_of("EVAL", "return redis.call('JSON.SET', KEYS[1], unpack(ARGV))",
                                   1, "k", "$[:50]", text)
-    assert read(node, "k") == [0] * 1000
+    assert read(node, "k") == [0] * 3000
 
 
 def test_a_full_server_refuses_to_grow_documents_or_evicts_them(nodes: Nodes):

@@ -60,9 +60,12 @@ class Target final : public Service {
     if (words[2] == "IMPORT") {
       if (source_ != 0) return answer(wire, Value::Kind::error, "TRYAGAIN not empty yet");
       source_ = wire;
+      if (knows_custody_)
+        return answer(wire, Value::Kind::simple, cluster::slot_migration::kAcceptedWithChecksum);
     }
     if (wire != source_) return answer(wire, Value::Kind::error, "ERR not importing");
-    if (words[2] == "DIGEST") return answer(wire, Value::Kind::bulk, digest_of(data));
+    if (words[2] == (knows_custody_ ? "CHECKSUM" : "DIGEST"))
+      return answer(wire, Value::Kind::bulk, digest_of(data));
     if (words[2] == "READY") expects = true;
     if (words[2] == "SERVE") return void(asks_if_served_ = true);
     answer(wire, Value::Kind::simple, "OK");

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "commands/json/valkey_paths.h"
+#include "data/documents/recipe.h"
 #include "data/documents/text.h"
 
 namespace banyan::json_commands {
@@ -121,7 +122,7 @@ void Change::log_whole() {
 void Change::log(Bytes command, Bytes location, std::span<const std::string> more) {
   if (logs_for_valkey() && !valkey_can_address(location)) log_whole();
   if (!logs_edits()) return;
-  const std::string path = json_path::path_of(location);
+  const std::string path = documents::path_of(location);
   std::vector<Bytes> words{command, key_->text, path};
   words.insert(words.end(), more.begin(), more.end());
   call_.effects().instead(words);
@@ -135,7 +136,7 @@ void Change::log_value(Bytes location, Value value, Bytes text) {
 void Change::log_assignment(Bytes location, Value value, Bytes text) {
   const std::string written = text.empty() ? json_of(value) : "";
   call_.effects().instead(
-      {"JSON.SET", key_->text, json_path::path_of(location), text.empty() ? written : text});
+      {"JSON.SET", key_->text, documents::path_of(location), text.empty() ? written : text});
   // valkey-json removes the expiry when the root is set.
   if (location.empty() && has_expiry())
     call_.effects().instead({"PEXPIREAT", key_->text, std::to_string(place_.entry()->expiry())});

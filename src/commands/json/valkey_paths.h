@@ -10,7 +10,7 @@ namespace banyan::json_commands {
 // Returns true if the path certainly matches the same values of this document there.
 bool valkey_matches_alike(documents::Value root, const json_path::Path& path);
 
-// Returns true if valkey-json can parse the result of json_path::path_of() for the location.
+// Returns true if valkey-json can parse the result of documents::path_of() for the location.
 bool valkey_can_address(Bytes location);
 
 // valkey-json reads the name of a new member as a part of a JSON pointer.

@@ -95,6 +95,8 @@ bool answers_repetition(Call& call, const Database::Place& place, const StreamAd
 }  // namespace
 
 Result<> xadd(Call& call) {
+  if (call.session.imports_slots && call.is(2, "BLOCK")) [[unlikely]]
+    return add_block(call);
   TRY(const StreamAddOptions options, parse_xadd(call));
   return add_entry(call, options, std::nullopt);
 }

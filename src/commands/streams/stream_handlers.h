@@ -18,6 +18,9 @@ Result<> xdel(Call& call);
 Result<> xsetid(Call& call);
 Result<> xtrim(Call& call);
 
+// stream_block_add.cc
+Result<> add_block(Call& call);
+
 // stream_delete.cc
 Result<> xackdel(Call& call);
 Result<> xdelex(Call& call);

@@ -2,6 +2,7 @@
 #include "commands/vector_sets/arguments.h"
 #include "commands/vector_sets/families.h"
 #include "data/vector_sets/exact_element.h"
+#include "data/vector_sets/recipe.h"
 
 namespace banyan::vector_commands {
 
@@ -17,6 +18,7 @@ struct Addition {
   std::vector<float> input = {};  // empty if the vector is given as it is stored
   Bytes stored = {}, name = {};
   std::optional<Bytes> attributes = {};
+  std::optional<unsigned> level = {};
   std::size_t width = vector_sets::kDefaultBuildWidth;  // 0 if the element is linked later
 };
 
@@ -25,7 +27,8 @@ Result<std::size_t> read_given_vector(const Call& call, Addition& addition) {
   if (call.is(2, vector_sets::kStoredWord)) {
     const auto unpacked = vector_sets::unpack(call.arg(vector_sets::kPackedWord));
     if (!unpacked) return fail("invalid vector specification");
-    addition = {.form = unpacked->form, .stored = unpacked->vector, .width = 0};
+    addition = {
+        .form = unpacked->form, .stored = unpacked->vector, .level = unpacked->level, .width = 0};
     return vector_sets::kNameWord;
   }
   const bool is_reduced = call.is(2, "REDUCE");
@@ -102,7 +105,8 @@ Result<> vadd(Call& call) {
   if (!place) set = VectorSet(form);
   const Element* const old = set.find(addition.name);
   call.reply.boolean(old == nullptr);
-  set.put(addition.name, stored, addition.attributes.value_or(old ? old->attributes() : ""));
+  set.put(addition.name, stored, addition.attributes.value_or(old ? old->attributes() : ""),
+          addition.level);
   if (addition.width != 0) set.work(addition.width);
   call.db.changed(call.key(), EventKind::module, "vadd");
   return {};
@@ -130,7 +134,21 @@ Result<> vrem(Call& call) {
   return change_element(call, [](VectorSet& set, const Element& element) { set.remove(element); });
 }
 
+// Returns whether the command is a note with links (data/vector_sets/recipe.h), which it then
+// takes.
+Result<bool> take_links(Call& call) {
+  if (call.session.is_client() || call.arg(2) != vector_sets::kNameOfNotes) return false;
+  TRY(const Database::Place place, call.db.place(call.key(), VectorSetBody::kType));
+  if (!place || VectorSetBody::of(place.entry()->body()).find(call.arg(2))) return false;
+  take_note(VectorSetBody::of(call.db.writable(place)->body()), call.arg(3));
+  call.db.changed_quietly(call.key());
+  call.reply.boolean(false);
+  return true;
+}
+
 Result<> vsetattr(Call& call) {
+  TRY(const bool is_note, take_links(call));
+  if (is_note) return {};
   return change_element(call, [&](VectorSet& set, const Element& element) {
     set.put(element.name(), element.vector(), call.arg(3));
   });

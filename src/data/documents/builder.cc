@@ -1,5 +1,6 @@
 #include "data/documents/builder.h"
 
+#include "data/documents/editor.h"
 #include "data/documents/name_index.h"
 
 namespace banyan::documents {
@@ -23,7 +24,7 @@ void Builder::reals(std::span<const double> elements) {
 void Builder::add_large(Document large) {
   put(large.root().bytes());
   end_value(large.root().text_size());
-  open_.has_large = true;
+  open_.memory += memory_of(large.root());
   held_.push_back(std::move(large));
 }
 
@@ -75,22 +76,59 @@ bool Builder::pack() {
   return true;
 }
 
+void Builder::spill() {
+  if (open_.may_repeat) drop_repeated_names();
+  if (!open_.is_spilled) {
+    spilled_.push_back(Document::holding(make_large(open_.kind, items(), secret_)));
+  } else if (open_.kind == Kind::array) {
+    Editor(secret_).splice(spilled_.back(), {}, spilled_.back().root().count(), 0, items());
+  } else {
+    Editor(secret_).set_members(spilled_.back(), items());
+  }
+  held_.resize(open_.first_held);
+  size_ = open_.start + kHeaderBytes;
+  constexpr std::size_t kNoCount = SIZE_MAX / 2;  // so that is_among_numbers() stays false
+  open_ = {.kind = open_.kind,
+           .is_spilled = true,
+           .start = open_.start,
+           .first_held = open_.first_held,
+           .numbers = is_among_numbers() ? 0 : kNoCount};
+}
+
 void Builder::close() {
   if (open_.may_repeat) drop_repeated_names();
-  const Tag tag = open_.kind == Kind::object ? kObject : pack() ? kPackedArray : kArray;
-  const Bytes content = items();
+  open_.may_repeat = false;
+  const bool must_be_large = open_.is_spilled || open_.memory != 0;
+  const Tag tag = open_.kind == Kind::object ? kObject
+                  : !must_be_large && pack() ? kPackedArray
+                                             : kArray;
+  const std::size_t bytes = size_ - open_.start;
+  const bool is_large = must_be_large || !may_be_flat(tag, bytes, open_.count);
+  if (is_large) [[unlikely]]
+    spill();
   const Container closed = std::exchange(open_, outer_.back());
   outer_.pop_back();
-  const std::size_t bytes = size_ - closed.start;
-  if (closed.has_large || !may_be_flat(tag, bytes, closed.count)) [[unlikely]] {
+  if (is_large) [[unlikely]] {
     size_ = closed.start;
-    return add_large(Document::holding(make_large(closed.kind, content, secret_)));
+    add_large(std::move(spilled_.back()));
+    spilled_.pop_back();
+  } else {
+    bytes_[closed.start] = static_cast<char>(tag);
+    store_to(&bytes_[closed.start + 1],
+             Header{static_cast<std::uint16_t>(bytes), static_cast<std::uint16_t>(closed.count),
+                    static_cast<std::uint16_t>(closed.text)});
+    end_value(std::max<std::size_t>(2, closed.text + 1));
   }
-  bytes_[closed.start] = static_cast<char>(tag);
-  store_to(&bytes_[closed.start + 1],
-           Header{static_cast<std::uint16_t>(bytes), static_cast<std::uint16_t>(closed.count),
-                  static_cast<std::uint16_t>(closed.text)});
-  end_value(std::max<std::size_t>(2, closed.text + 1));
+  settle();
+}
+
+std::size_t Builder::forget() {
+  std::size_t bytes = 0;
+  for (Document& rope : spilled_) {
+    bytes += memory_of(rope.root());
+    rope = Document::holding(make_large(rope.root().kind(), "", secret_));
+  }
+  return bytes;
 }
 
 void Builder::clear() {
@@ -98,6 +136,7 @@ void Builder::clear() {
   open_ = {};
   outer_.clear();
   held_.clear();
+  spilled_.clear();
 }
 
 }  // namespace banyan::documents

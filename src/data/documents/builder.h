@@ -2,6 +2,8 @@
 //
 // Invariants   The events must form one value, and strings must be valid UTF-8. The parser limits
 //              the depth. A repeated name keeps its first place and its last value.
+//              A container is *spilled* when it has grown large: its items so far go into a rope,
+//              so that no event takes time or memory in proportion to the whole document.
 // Threads      None.
 // Failure      None. A builder can be destroyed or cleared in the middle of a value.
 #pragma once
@@ -36,11 +38,19 @@ class Builder {
     put_string(spelling);
   }
   void open(Kind container) {
-    outer_.push_back(std::exchange(open_, {.kind = container, .start = size_}));
+    outer_.push_back(
+        std::exchange(open_, {.kind = container, .start = size_, .first_held = held_.size()}));
     room(kHeaderBytes);
     size_ += kHeaderBytes;
   }
   void close();
+  // Between two items, spills the open container if that is due. close() does so too.
+  void settle() {
+    if (size_ - open_.start + open_.memory > kSpillBytes && depth() != 0) [[unlikely]]
+      spill();
+  }
+  // Empties the ropes of the open containers, and returns their memory.
+  std::size_t forget();
 
   std::size_t depth() const { return outer_.size(); }
   bool is_among_numbers() const {
@@ -52,10 +62,14 @@ class Builder {
   void clear();
 
  private:
+  static constexpr std::size_t kSpillBytes = 128UL * 1024;
+
+  // The figures are those of the items that have not been spilled.
   struct Container {
     Kind kind = Kind::null;
-    bool has_large = false, may_repeat = false;
-    std::size_t start = 0, count = 0, text = 0;
+    bool may_repeat = false, is_spilled = false;
+    std::size_t start = 0, first_held = 0, count = 0, text = 0;
+    std::size_t memory = 0;  // of the large values
     std::size_t numbers = 0, widest = 0;
     std::uint64_t fingerprints = 0;  // a bit for each name, so that few names have to be compared
   };
@@ -99,13 +113,15 @@ class Builder {
   void look_for(Bytes name);
   void drop_repeated_names();
   bool pack();
+  void spill();
 
   HashSecret secret_;
   std::string bytes_;  // of which the first `size_` are in use
   std::size_t size_ = 0;
   Container open_;
   std::vector<Container> outer_;
-  std::vector<Document> held_;  // the large values to which `bytes_` has pointed
+  std::vector<Document> held_;     // the large values to which `bytes_` points
+  std::vector<Document> spilled_;  // the ropes of open containers, the innermost last
 };
 
 }  // namespace banyan::documents

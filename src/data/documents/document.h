@@ -19,8 +19,8 @@ namespace banyan::documents {
 // The levels of containers that clients may create. Data from another server may have one more,
 // because Valkey allows that.
 inline constexpr std::size_t kDepthMax = 127, kStoredDepthMax = 128;
-// The text that clients may give a document. Its DUMP then still fits into a request.
-inline constexpr std::size_t kTextBytesMax = std::size_t{500} << 20;
+// The text that clients may give a document. Earlier versions and the parser read up to 4 GiB.
+inline constexpr std::size_t kTextBytesMax = std::size_t{2} << 30;
 
 class Document {
  public:

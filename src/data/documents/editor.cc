@@ -24,7 +24,21 @@ void Editor::splice(Document& document, Bytes array, std::size_t position, std::
 
 void Editor::add_member(Document& document, Bytes object, Value name, Value value) {
   const std::string member = std::string(name.bytes()).append(value.bytes());
-  apply(document, object, {.action = Edit::Action::add_member, .inserted = member, .name = name});
+  apply(document, object, {.action = Edit::Action::add_member, .inserted = member});
+}
+
+void Editor::set_members(Document& document, Bytes members) {
+  CHECK(document.root().tag() == kLargeObject);
+  std::string added;
+  while (!members.empty()) {
+    const Item member = Item::at(members.data(), true);
+    members.remove_prefix(member.bytes().size());
+    if (find_member(document.root(), member.name.spelling()).value)
+      replace(document, member.name.bytes(), member.value);
+    else
+      added += member.bytes();
+  }
+  apply(document, {}, {.action = Edit::Action::add_member, .inserted = added});
 }
 
 void Editor::remove_member(Document& document, Bytes object, Value name) {
@@ -80,7 +94,10 @@ void Editor::change_large(Value value, Bytes location, const Edit& edit) {
     erase_items(rope, edit.position, edit.erased, leftovers_);
     insert_items(rope, edit.position, edit.inserted, leftovers_);
   } else if (edit.action == Edit::Action::add_member) {
-    index_name(*top, edit.name, rope->weight.count, leftovers_);
+    std::size_t position = rope->weight.count;
+    for (const char* at = edit.inserted.data(); at != edit.inserted.end();
+         at = skip_items(at, 1, true))
+      index_name(*top, Value(at), position++, leftovers_);
     insert_items(rope, rope->weight.count, edit.inserted, leftovers_);
   } else {
     remove_from_large(value, edit.name);

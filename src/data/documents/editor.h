@@ -27,6 +27,8 @@ class Editor {
               Bytes elements);
   // The object must not have a member of this name.
   void add_member(Document& document, Bytes object, Value name, Value value);
+  // Adds or replaces members of a large object that is the whole document. Their names must differ.
+  void set_members(Document& document, Bytes members);
   // As in Redis, the last member takes the place of the removed one.
   void remove_member(Document& document, Bytes object, Value name);
 

@@ -35,6 +35,22 @@ std::string cause_in(const nlohmann::json::exception& error, const std::string& 
   return cause.substr(dash == Bytes::npos ? 0 : dash + 3, 200);
 }
 
+// Counts the brackets that end a container.
+std::size_t count_ends(Bytes text) {
+  std::size_t count = 0;
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '\\') {
+      ++at;
+    } else if (text[at] == '"') {
+      is_in_string = !is_in_string;
+    } else if (!is_in_string && (text[at] == ']' || text[at] == '}')) {
+      ++count;
+    }
+  }
+  return count;
+}
+
 }  // namespace
 
 // The public functions after read() are the events of nlohmann/json, and return false to stop it.
@@ -42,17 +58,24 @@ class Parser::Readers {
  public:
   explicit Readers(const HashSecret& secret) : builder_(secret) {}
 
+  void begin(const ParseOptions& options) {
+    options_ = options;
+    sections_.emplace(options.section_bytes);
+  }
+  Result<> add(Bytes part) {
+    while (const std::optional<Sections::Section> section = sections_->next(part))
+      if (!read_section(*section)) return std::unexpected(take().error());
+    return {};
+  }
+  Result<Document> finish() {
+    read_section(sections_->last());
+    return take();
+  }
+  std::size_t forget() { return builder_.forget(); }
   Result<Document> read(Bytes text, const ParseOptions& options) {
-    if (text.starts_with('\xef'))
-      return std::unexpected(invalid_text(text, 0, "byte order mark or other stray character"));
-    text_ = text;
-    options_ = &options;
-    has_escapes_ = text.contains('\\');
-    if (!read_quickly() && !error_) read_slowly();
-    Document document = error_ ? Document() : Document(builder_.value());
-    builder_.clear();
-    if (error_) return std::unexpected(*std::exchange(error_, std::nullopt));
-    return document;
+    options_ = options;
+    read_section({text});
+    return take();
   }
 
   bool null() {
@@ -83,15 +106,16 @@ class Parser::Readers {
     return true;
   }
   bool key(Bytes value) {
+    if (continued_ != 0) return true;
     builder_.name(has_escapes_ ? spell(value, spelling_) : value);
     return true;
   }
   static bool binary(nlohmann::json::binary_t& /*value*/) { return false; }
-  bool start_object(std::size_t /*count*/) { return open(Kind::object); }
-  bool start_array(std::size_t /*count*/) { return open(Kind::array); }
+  bool start_object(std::size_t /*count*/) { return start(Kind::object); }
+  bool start_array(std::size_t /*count*/) { return start(Kind::array); }
   bool end_object() { return end_array(); }
   bool end_array() {
-    builder_.close();
+    if (--ends_left_ >= unfinished_) builder_.close();
     return true;
   }
   bool parse_error(std::size_t bytes_read, const std::string& token,
@@ -109,41 +133,58 @@ class Parser::Readers {
     error_ = std::move(error);
     return false;
   }
-  bool rounds() const { return options_->precision && builder_.is_among_numbers(); }
+  bool rounds() const { return options_.precision && builder_.is_among_numbers(); }
   bool add_rounded(double value) {
-    const std::optional<double> rounded = round_to(*options_->precision, value);
+    const std::optional<double> rounded = round_to(*options_.precision, value);
     if (!rounded) return stop(fail("value out of range for the FPHA type").error());
     builder_.real(*rounded);
     return true;
   }
   bool open(Kind container) {
-    if (builder_.depth() >= options_->depth_max) return stop(too_deep().error());
+    if (builder_.depth() >= options_.depth_max) return stop(too_deep().error());
     builder_.open(container);
     return true;
   }
 
-  bool read_quickly() {
-    if (text_.size() <= options_->section_bytes) return read_section({text_});
-    for (Sections sections(text_); !sections.at_end();)
-      if (!read_section(sections.next(options_->section_bytes, kSectionBytesMax))) return false;
+  bool start(Kind container) {
+    if (continued_ == 0) return open(container);
+    --continued_;
     return true;
   }
-  bool read_section(const Sections::Section& section) {
-    const Bytes text = section.text;
-    // simdjson takes a zero byte after a number or a word for the end of the text.
-    if (text.empty() || text.contains('\0')) return false;
-    if (text.size() > quick_.capacity() &&
-        quick_.allocate(text.size(), kStoredDepthMax + 2) != simdjson::SUCCESS)
-      return false;
-    Element root;
-    return quick_.parse(text.data(), text.size()).get(root) == simdjson::SUCCESS &&
-           add(root, section.continued, section.unfinished);
-  }
-  void read_slowly() {
+
+  Result<Document> take() {
+    Document document = error_ ? Document() : Document(builder_.value());
     builder_.clear();
-    if (!nlohmann::json::sax_parse(text_.begin(), text_.end(), this)) return;
-    if (const std::size_t zero = text_.find('\0'); zero != Bytes::npos)
-      stop(invalid_text(text_, zero, "unexpected zero byte"));
+    if (error_) return std::unexpected(*std::exchange(error_, std::nullopt));
+    return document;
+  }
+  bool read_section(const Sections::Section& section) {
+    text_ = section.text;
+    if (text_.starts_with('\xef'))
+      return stop(invalid_text(text_, 0, "byte order mark or other stray character"));
+    has_escapes_ = text_.contains('\\');
+    Element root;
+    if (!(parse_quickly(root) ? add(root, section.continued, section.unfinished)
+                              : read_slowly(section)))
+      return false;
+    builder_.settle();
+    return true;
+  }
+  bool parse_quickly(Element& root) {
+    // simdjson takes a zero byte after a number or a word for the end of the text.
+    if (text_.empty() || text_.size() > kSectionBytesMax || text_.contains('\0')) return false;
+    if (text_.size() > quick_.capacity() &&
+        quick_.allocate(text_.size(), kStoredDepthMax + 2) != simdjson::SUCCESS)
+      return false;
+    return quick_.parse(text_.data(), text_.size()).get(root) == simdjson::SUCCESS;
+  }
+  bool read_slowly(const Sections::Section& section) {
+    continued_ = section.continued;
+    unfinished_ = section.unfinished;
+    ends_left_ = unfinished_ == 0 ? SIZE_MAX : count_ends(text_);
+    if (!nlohmann::json::sax_parse(text_.begin(), text_.end(), this)) return false;
+    const std::size_t zero = text_.find('\0');
+    return zero == Bytes::npos || stop(invalid_text(text_, zero, "unexpected zero byte"));
   }
 
   [[gnu::always_inline]] bool add(Element element, std::size_t continued, std::size_t unfinished) {
@@ -163,7 +204,7 @@ class Parser::Readers {
   // Takes several reals in a row, as vectors have them. Returns false if it has taken none.
   [[gnu::flatten, gnu::noinline]] bool add_reals(simdjson::dom::array::iterator& from,
                                                  simdjson::dom::array::iterator end) {
-    if (options_->precision) return false;
+    if (options_.precision) return false;
     double reals[kRealsMax];
     std::size_t count = 0;
     auto at = from;
@@ -191,14 +232,18 @@ class Parser::Readers {
       ++at;
       if (!add(value, inner, unfinished != 0 && at == end ? unfinished - 1 : 0)) return false;
     }
-    return unfinished != 0 || end_array();
+    if (unfinished == 0) builder_.close();
+    return true;
   }
 
   Builder builder_;
   simdjson::dom::parser quick_;
   std::string spelling_;
   Bytes text_;
-  const ParseOptions* options_ = nullptr;
+  ParseOptions options_;
+  std::optional<Sections> sections_;
+  // For nlohmann/json: the first and the last brackets of a section only complete it.
+  std::size_t continued_ = 0, unfinished_ = 0, ends_left_ = 0;
   bool has_escapes_ = false;
   std::optional<Error> error_;
 };
@@ -209,11 +254,25 @@ Parser::~Parser() = default;
 
 Result<Document> Parser::parse(Bytes text, const ParseOptions& options) {
   if (text.size() > UINT32_MAX) return fail("the JSON text is longer than 4 GiB");
-  // The buffers for a long text are not kept.
-  if (text.size() > options.section_bytes) return Readers(secret_).read(text, options);
-  if (readers_ == nullptr) readers_ = std::make_unique<Readers>(secret_);
-  return readers_->read(text, options);
+  if (text.size() <= options.section_bytes) {
+    if (readers_ == nullptr) readers_ = std::make_unique<Readers>(secret_);
+    return readers_->read(text, options);
+  }
+  Readers readers(secret_);  // the buffers for a long text are not kept
+  readers.begin(options);
+  if (readers.add(text))
+    if (Result<Document> document = readers.finish()) return document;
+  return Readers(secret_).read(text, options);  // for the place of the error in the whole text
 }
+
+void Parser::begin(const ParseOptions& options) {
+  readers_ = std::make_unique<Readers>(secret_);
+  readers_->begin(options);
+}
+
+Result<> Parser::add(Bytes part) { return readers_->add(part); }
+Result<Document> Parser::finish() { return readers_->finish(); }
+std::size_t Parser::forget() { return readers_->forget(); }
 
 std::unexpected<Error> too_deep() {
   return fail(

@@ -2,8 +2,8 @@
 //
 // How it works simdjson parses the text. It reserves about 14 times the size of its input, so it
 //              gets a long text in sections (sections.h). It neither says where an error is, nor
-//              accepts integers beyond 64 bits, so a text that it refuses is read again by
-//              nlohmann/json, whose verdict counts. That parser also reads texts with huge strings.
+//              accepts integers beyond 64 bits, so a section that it refuses is read again by
+//              nlohmann/json, whose verdict counts. That parser also reads huge strings.
 // Threads      None. A parser keeps its buffers, so reuse it.
 // Failure      The error names the cause, and for invalid text also its line and column.
 #pragma once
@@ -27,6 +27,13 @@ class Parser {
   ~Parser();
 
   Result<Document> parse(Bytes text, const ParseOptions& options = {});
+
+  // These parse one text that arrives in parts, of which only a section is kept at a time. An error
+  // has the line and the column within its section.
+  void begin(const ParseOptions& options);
+  Result<> add(Bytes part);
+  Result<Document> finish();
+  std::size_t forget();  // see Builder
 
  private:
   class Readers;

@@ -1,9 +1,9 @@
 // Documents as RedisJSON and valkey-json save them.
 //
 // Formats   Version 0 is a tree of figures, 2 and 3 are JSON text, and 4 is CBOR. We read all of
-//           them, and write 3, which both modules read.
+//           them, and write 3, which both modules read. CBOR is read as one element.
 // Threads   None.
-// Failure   load_document(): corrupt, or what the reader says.
+// Failure   A loader fails with corrupt, or with what the reader says.
 #pragma once
 
 #include "data/documents/document.h"
@@ -14,6 +14,6 @@ namespace banyan::documents {
 inline constexpr std::uint64_t kSavedVersion = 3, kNewestVersion = 4;
 
 void save(encodings::FigureWriter& out, Value root);
-Result<Document> load_document(encodings::FigureReader& in, std::uint64_t version);
+encodings::LoaderOf<Document> document_loader(std::uint64_t version);
 
 }  // namespace banyan::documents

@@ -1,58 +1,76 @@
 #include "data/documents/sections.h"
 
+#include <utility>
+
 namespace banyan::documents {
 
 namespace {
 
-// A cut at the comma of "[,1]" or "[1,]" would make two valid sections of an invalid text.
-bool is_between_items(Bytes text, std::size_t comma) {
-  constexpr Bytes kBlanks = " \t\r\n";
-  const std::size_t before = text.substr(0, comma).find_last_not_of(kBlanks);
-  const std::size_t after = text.find_first_not_of(kBlanks, comma + 1);
-  return before != Bytes::npos && after != Bytes::npos && !Bytes("[{").contains(text[before]) &&
-         !Bytes("]}").contains(text[after]);
+constexpr Bytes kBlanks = " \t\r\n";
+
+// A cut at the comma of "[,1]" or "[1,]" would make two valid sections of an invalid text. If the
+// answer lies beyond the input, a later comma serves as well.
+bool begins_item(Bytes text) {
+  const std::size_t first = text.find_first_not_of(kBlanks);
+  return first != Bytes::npos && text[first] != ']' && text[first] != '}';
 }
 
 }  // namespace
 
-std::size_t Sections::find_cut(Bytes text, std::size_t bytes_min) {
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
+std::size_t Sections::find_cut(Bytes input) {
+  for (std::size_t at = 0; at < input.size(); ++at) {
+    if (is_in_string_) {
+      for (at += is_escaped_ ? 1 : 0; at < input.size() && input[at] != '"'; ++at)
+        if (input[at] == '\\') ++at;
+      is_in_string_ = at >= input.size();
+      is_escaped_ = at > input.size();
+      continue;
+    }
+    const char c = input[at];
+    if (static_cast<unsigned char>(c) <= ' ') continue;
+    const bool opens = c == '[' || c == '{';
+    const bool follows_item = std::exchange(ends_item_, !opens && c != ',');
     if (c == '"') {
-      for (++at; at < text.size() && text[at] != '"'; ++at)
-        if (text[at] == '\\') ++at;
-    } else if (c == '[' || c == '{') {
+      is_in_string_ = true;
+    } else if (opens) {
       open_ += c;
     } else if (open_.empty()) {
       continue;
     } else if (c == ']' || c == '}') {
       open_.pop_back();
-    } else if (c == ',' && at >= bytes_min && is_between_items(text, at)) {
+    } else if (c == ',' && section_.size() + at >= bytes_min_ && follows_item &&
+               begins_item(input.substr(at + 1))) {
       return at;
     }
   }
   return Bytes::npos;
 }
 
-Sections::Section Sections::next(std::size_t bytes_min, std::size_t bytes_max) {
-  const std::size_t continued = open_.size();
+void Sections::begin_section() {
+  if (!std::exchange(is_handed_out_, false)) return;
+  continued_ = open_.size();
   section_.clear();
-  for (std::size_t level = 0; level < continued; ++level) {
+  for (std::size_t level = 0; level < continued_; ++level) {
     section_ += open_[level];
-    if (open_[level] == '{' && level + 1 < continued) section_ += "\"\":";
+    if (open_[level] == '{' && level + 1 < continued_) section_ += "\"\":";
   }
-  const std::size_t cut = find_cut(rest_.substr(0, bytes_max), bytes_min);
-  if (cut == Bytes::npos) {
-    if (rest_.size() > bytes_max) return {};
-    section_ += rest_;
-    rest_ = {};
-    return {section_, continued, 0};
-  }
-  section_ += rest_.substr(0, cut);
-  rest_.remove_prefix(cut + 1);
+}
+
+std::optional<Sections::Section> Sections::next(Bytes& input) {
+  begin_section();
+  const std::size_t cut = find_cut(input);
+  section_ += input.substr(0, cut);
+  input.remove_prefix(cut == Bytes::npos ? input.size() : cut + 1);
+  if (cut == Bytes::npos) return std::nullopt;
   for (std::size_t level = open_.size(); level > 0; --level)
     section_ += open_[level - 1] == '[' ? ']' : '}';
-  return {section_, continued, open_.size()};
+  is_handed_out_ = true;
+  return Section{section_, continued_, open_.size()};
+}
+
+Sections::Section Sections::last() {
+  begin_section();
+  return {section_, continued_, 0};
 }
 
 }  // namespace banyan::documents

@@ -43,6 +43,10 @@ class FigureReader {
   virtual Result<std::int64_t> signed_number() = 0;
   virtual Result<double> real() = 0;
   virtual Result<Bytes> text() = 0;  // valid until the next one
+  // These read a text that may be long. The first returns its size, and the second the next part,
+  // which must be the last thing that a step reads. A text of up to kPageBytes is one part.
+  virtual Result<std::uint64_t> begin_parts() = 0;
+  virtual Result<Bytes> next_part() = 0;
   virtual std::unexpected<Error> corrupt(Bytes what) const = 0;
   // For the hash tables of the value that is being loaded.
   virtual HashSecret secret() const = 0;
@@ -58,5 +62,21 @@ class FigureReader {
  protected:
   ~FigureReader() = default;
 };
+
+// Builds a value from its figures, in steps that each take little time however large the value is.
+template <class Value>
+class FigureLoader {
+ public:
+  virtual ~FigureLoader() = default;
+
+  // Returns true after the last figure. If the reader fails with need_more, the step is repeated
+  // later from its first figure, so it must read all that it needs before it changes the value.
+  virtual Result<bool> step(FigureReader& in) = 0;
+  virtual Value take() = 0;
+  // For a value that is only checked: frees what has been built so far, and returns its memory.
+  virtual std::size_t forget() = 0;
+};
+template <class Value>
+using LoaderOf = std::unique_ptr<FigureLoader<Value>>;
 
 }  // namespace banyan::encodings

@@ -247,22 +247,4 @@ Result<Path> parse_path(Bytes text) {
   return path;
 }
 
-std::string path_of(Bytes location) {
-  std::string path = "$", room;
-  while (!location.empty()) {
-    const documents::Value step = documents::take_step(location);
-    if (step.is_int64()) {
-      path.append("[").append(std::to_string(step.int64())).append("]");
-      continue;
-    }
-    path += "[\"";
-    for (const char c : documents::unspell(step.spelling(), room)) {
-      if (c == '"' || c == '\\') path += '\\';
-      path += c;
-    }
-    path += "\"]";
-  }
-  return path;
-}
-
 }  // namespace banyan::json_path

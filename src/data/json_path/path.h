@@ -77,7 +77,4 @@ struct Path {
 
 Result<Path> parse_path(Bytes text);
 
-// Returns the static path of a location, such as $["a"][0].
-std::string path_of(Bytes location);
-
 }  // namespace banyan::json_path

@@ -36,9 +36,11 @@ void begin_dump(std::string& out, RdbType type) {
   out.push_back(static_cast<char>(type_byte(type)));
 }
 
-void end_dump(std::string& out, int version) {
+void end_dump(std::string& out, int version) { end_summed_dump(out, crc64(0, out), version); }
+
+void end_summed_dump(std::string& out, std::uint64_t checksum, int version) {
   append_raw(out, static_cast<std::uint16_t>(version));
-  append_raw(out, crc64(0, out));
+  append_raw(out, crc64(checksum, Bytes(out).substr(out.size() - kVersionBytes)));
 }
 
 Error bad_data_format() { return Error(Errc::corrupt, "DUMP payload integrity check failed"); }

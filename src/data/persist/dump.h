@@ -35,6 +35,8 @@ struct DumpedValue {
 // Starts a payload in the empty `out`: append the value as in RDB, then end_dump().
 void begin_dump(std::string& out, RdbType type);
 void end_dump(std::string& out, int version = kRdbVersionWritten);
+// The same for a caller that has computed the CRC-64 of `out` meanwhile.
+void end_summed_dump(std::string& out, std::uint64_t checksum, int version = kRdbVersionWritten);
 
 // The version in the footer. Requires: dump_content() accepts the payload.
 int dump_version(Bytes dump);

@@ -8,13 +8,16 @@
 
 #include "data/encodings/figures.h"
 #include "data/persist/rdb_format.h"
-#include "data/persist/rdb_reader.h"
+#include "data/persist/string_parts.h"
 
 namespace banyan::persist {
 
 class ModuleReader final : public encodings::FigureReader {
  public:
   ModuleReader(RdbReader& reader, const HashSecret& secret) : reader_(reader), secret_(secret) {}
+  // `parts` keeps the progress in a long text from one reader to the next.
+  ModuleReader(RdbReader& reader, const HashSecret& secret, StringParts& parts)
+      : reader_(reader), secret_(secret), parts_(&parts) {}
 
   Result<std::uint64_t> number() override {
     TRY_DO(expect(kModuleUnsigned));
@@ -36,6 +39,11 @@ class ModuleReader final : public encodings::FigureReader {
     TRY_DO(expect(kModuleString));
     return reader_.string(scratch_);
   }
+  Result<std::uint64_t> begin_parts() override {
+    TRY_DO(expect(kModuleString));
+    return parts_->begin(reader_);
+  }
+  Result<Bytes> next_part() override { return parts_->next(reader_); }
   HashSecret secret() const override { return secret_; }
   Result<> end() { return expect(kModuleEnd); }
   std::unexpected<Error> corrupt(Bytes what) const override { return reader_.corrupt(what); }
@@ -49,6 +57,7 @@ class ModuleReader final : public encodings::FigureReader {
 
   RdbReader& reader_;
   HashSecret secret_;
+  StringParts* parts_ = nullptr;
   std::string scratch_;
 };
 

@@ -73,11 +73,11 @@ Result<> RdbLoader::feed_compressed(Bytes& piece) {
 // Moves bytes from the piece to the buffer until the item there is complete. More than the item may
 // be moved: what is left over is still in the piece, too, so it is given back.
 Result<> RdbLoader::fill_buffer(Bytes& piece) {
-  const std::size_t missing = parser_.needed() - std::min(parser_.needed(), buffer_.size());
+  const std::size_t missing = needed() - std::min(needed(), buffer_.size());
   const std::size_t step = std::max({missing, buffer_.size(), kBufferStepBytes});
   const std::size_t moved = std::min(step, piece.size());
   // Room for all of a big item: growing bit by bit would copy it several times.
-  buffer_.reserve(std::min(parser_.needed(), kTrust * (buffer_.size() + moved)));
+  buffer_.reserve(std::min(needed(), kTrust * (buffer_.size() + moved)));
   buffer_.append(piece.substr(0, moved));
   Bytes left = buffer_;
   TRY_DO(parse(left));
@@ -95,26 +95,54 @@ Result<> RdbLoader::fill_buffer(Bytes& piece) {
 // Removes all complete items from `bytes`.
 Result<> RdbLoader::parse(Bytes& bytes) {
   unsummed_ = bytes.data();
-  while (!parser_.at_end()) {
-    auto item = parser_.next(bytes);
-    if (!item) {
-      if (item.error().code() != Errc::need_more) return std::unexpected(std::move(item).error());
-      if (parser_.needed() > limits_.item_bytes_max)
-        return fail(Errc::corrupt,
-                    fmt::format("an item of at least {} bytes is over the limit of {} (at byte {})",
-                                parser_.needed(), limits_.item_bytes_max, parser_.offset()));
-      break;
-    }
-    if (const auto* end = std::get_if<RdbEof>(*item)) {
-      TRY_DO(sink_.on_last_key());
-      const bool has_checksum = parser_.version() >= kRdbVersionWithChecksum;
-      sum_up(bytes.data() - (has_checksum ? sizeof end->checksum : 0));
-      TRY_DO(verify(end->checksum));
-    }
-    TRY_DO(deliver(**item));
+  for (bool goes_on = true; goes_on && !parser_.at_end();) {
+    TRY(goes_on, large_ != nullptr ? parse_large_value(bytes) : parse_item(bytes));
   }
-  if (!parser_.at_end()) sum_up(bytes.data());
+  if (parser_.at_end()) return {};
+  if (needed() > limits_.item_bytes_max)
+    return fail(Errc::corrupt,
+                fmt::format("an item of at least {} bytes is over the limit of {} (at byte {})",
+                            needed(), limits_.item_bytes_max, parser_.offset()));
+  sum_up(bytes.data());
   return {};
+}
+
+// These two return false if they need more bytes.
+Result<bool> RdbLoader::parse_item(Bytes& bytes) {
+  auto item = parser_.next(bytes);
+  if (!item) {
+    if (item.error().code() != Errc::need_more) return std::unexpected(std::move(item).error());
+    return needed() > limits_.large_bytes && needed() <= limits_.item_bytes_max &&
+           begin_large_value(bytes);
+  }
+  if (const auto* end = std::get_if<RdbEof>(*item)) {
+    TRY_DO(sink_.on_last_key());
+    const bool has_checksum = parser_.version() >= kRdbVersionWithChecksum;
+    sum_up(bytes.data() - (has_checksum ? sizeof end->checksum : 0));
+    TRY_DO(verify(end->checksum));
+  }
+  TRY_DO(deliver(**item));
+  return true;
+}
+
+Result<bool> RdbLoader::parse_large_value(Bytes& bytes) {
+  const std::size_t before = bytes.size();
+  TRY(const bool is_complete, large_->read(bytes));
+  parser_.pass_over(before - bytes.size());
+  if (is_complete) TRY_DO(sink_.on_key(std::exchange(large_, nullptr)->key()));
+  return is_complete;
+}
+
+bool RdbLoader::begin_large_value(Bytes& bytes) {
+  const RdbKey* const key = parser_.unfinished_key(bytes);
+  const std::optional<LargeValue::Options> options =
+      key ? sink_.on_large_value(key->key) : std::nullopt;
+  if (options) large_ = LargeValue::begin(*key, *options);
+  if (large_ == nullptr) return false;
+  const std::size_t head = bytes.size() - key->payload.size();
+  parser_.pass_over(head);
+  bytes.remove_prefix(head);
+  return true;
 }
 
 void RdbLoader::sum_up(const char* to) {

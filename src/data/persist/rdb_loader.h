@@ -5,8 +5,9 @@
 //              what follows the end of the RDB (the commands of an AOF with a preamble) is never
 //              consumed. A file that Valkey has compressed (rdb_unpacker.h) ends with its frame,
 //              whose checksums replace that of the RDB.
-// Invariants   The outcome does not depend on how the bytes were cut. Only the current item is ever
-//              buffered, and no more than once copied; an item inside one piece is not copied.
+// Invariants   What is loaded does not depend on how the bytes were cut. Only the current item is
+//              ever buffered, and no more than once copied; an item inside one piece is not copied.
+//              Of a large value, only the current element is buffered, if the sink agrees.
 // Threads      None.
 // Failure      corrupt: bytes that cannot be RDB, or a wrong checksum. need_more, from finish()
 //              only: the stream ended too early. Errors of the sink come through as they are. After
@@ -20,6 +21,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "data/persist/large_value.h"
 #include "data/persist/rdb_parser.h"
 #include "data/persist/rdb_unpacker.h"
 
@@ -34,6 +36,9 @@ class RdbSink {
   // A hint, and not to be trusted: it comes from the file.
   virtual Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) = 0;
   virtual Result<> on_key(const RdbKey& key) = 0;
+  // Called before on_key() if the payload is long. A sink that needs the value and not the payload
+  // returns how to build it, and later gets it from load_value().
+  virtual std::optional<LargeValue::Options> on_large_value(Bytes /*key*/) { return std::nullopt; }
   virtual Result<> on_function(Bytes code) = 0;
   // Receives the definitions of search indexes, as commands for resp::index_command_of().
   virtual Result<> on_indexes(std::uint64_t /*db*/, std::span<const Bytes> /*command*/) {
@@ -56,6 +61,7 @@ class RdbLoader {
   struct Limits {
     std::uint64_t item_bytes_max = std::uint64_t{64} << 30;  // one key with its value
     bool verify_checksum = true;
+    std::size_t large_bytes = 128UL * 1024;  // of an item that is not in one piece
   };
   struct Progress {
     std::size_t taken = 0;  // of this piece; less than its size only when done
@@ -81,6 +87,10 @@ class RdbLoader {
   Result<> feed_compressed(Bytes& piece);
   Result<> fill_buffer(Bytes& piece);
   Result<> parse(Bytes& bytes);
+  Result<bool> parse_item(Bytes& bytes);
+  bool begin_large_value(Bytes& bytes);
+  Result<bool> parse_large_value(Bytes& bytes);
+  std::size_t needed() const { return large_ != nullptr ? large_->needed() : parser_.needed(); }
   Result<> located(Result<> answer) const;
   Result<> deliver(const RdbItem& item);
   Result<> deliver_aux(const RdbAux& aux);
@@ -92,6 +102,7 @@ class RdbLoader {
   Limits limits_;
   RdbParser parser_;
   std::unique_ptr<RdbUnpacker> unpacker_;
+  std::unique_ptr<LargeValue> large_;
   std::string buffer_;              // the start of an item whose end has not come
   std::uint64_t crc_ = 0;           // of the consumed bytes before unsummed_
   const char* unsummed_ = nullptr;  // in the bytes being parsed

@@ -84,6 +84,23 @@ Result<const RdbItem*> RdbParser::next(Bytes& input) {
   }
 }
 
+const RdbKey* RdbParser::unfinished_key(Bytes input) {
+  if (!scanning_ || is_opcode(static_cast<std::uint8_t>(input[0]))) return nullptr;
+  RdbReader reader(input, offset_);
+  reader.seek(1);
+  const RdbKeyMeta meta = meta_;
+  if (!decode_key(reader, type_of_byte(static_cast<std::uint8_t>(input[0]), version_)))
+    return nullptr;
+  meta_ = meta;
+  return &std::get<RdbKey>(item_);
+}
+
+void RdbParser::pass_over(std::size_t bytes) {
+  scanning_ = false;
+  meta_ = {};
+  offset_ += bytes;
+}
+
 Result<> RdbParser::take_header(Bytes& input) {
   const bool is_valkey = input.starts_with(kValkeyMagic.front());
   const Bytes magic = is_valkey ? kValkeyMagic : kRdbMagic;

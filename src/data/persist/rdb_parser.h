@@ -26,6 +26,8 @@
 
 namespace banyan::persist {
 
+class LargeValue;
+
 struct RdbHeader {
   int version = 0;
 };
@@ -44,6 +46,8 @@ struct RdbKey {
   RdbKeyMeta meta;
   Bytes payload;
   std::uint64_t payload_offset = 0;  // in the file
+  // If this is set, the value has been built as it arrived, and `payload` is only its first bytes.
+  LargeValue* large = nullptr;
 };
 struct RdbFunction {
   Bytes code;
@@ -68,6 +72,12 @@ class RdbParser {
   // of `input` must come again, with more bytes behind it; a part of it may have been taken off.
   // Not to be called after RdbEof or an error.
   Result<const RdbItem*> next(Bytes& input);
+
+  // After need_more: the key that `input` begins with, and as much of its payload as there is.
+  // Returns null if the item is no key, or if its name is incomplete.
+  const RdbKey* unfinished_key(Bytes input);
+  // The caller has read these bytes itself. It must read all of an unfinished key, or none.
+  void pass_over(std::size_t bytes);
 
   // After need_more: next() cannot succeed before its input has this size.
   std::size_t needed() const { return scanning_ ? scanner_.needed() : needed_; }

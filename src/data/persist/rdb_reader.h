@@ -36,6 +36,14 @@ class RdbReader {
   // The string's text, valid as long as both the bytes and `scratch` are left alone.
   Result<Bytes> string(std::string& scratch);
   Result<> skip_string();
+  // How a string is stored: `value` for an integer, else `stored_bytes` follow.
+  struct StringHead {
+    enum class Form : std::uint8_t { plain, integer, lzf } form = Form::plain;
+    std::int64_t value = 0;
+    std::uint64_t stored_bytes = 0;
+    std::uint64_t text_bytes = 0;
+  };
+  Result<StringHead> string_head();
 
   void seek(std::size_t position) { position_ = position; }
   std::size_t position() const { return position_; }
@@ -48,14 +56,6 @@ class RdbReader {
   std::unexpected<Error> corrupt(Bytes what) const;
 
  private:
-  // How a string is stored: `value` for an integer, else `stored_bytes` follow.
-  struct StringHead {
-    enum class Form : std::uint8_t { plain, integer, lzf } form = Form::plain;
-    std::int64_t value = 0;
-    std::uint64_t stored_bytes = 0;
-    std::uint64_t text_bytes = 0;
-  };
-  Result<StringHead> string_head();
   Result<std::int64_t> small_int(std::uint8_t encoding);
   Result<StringHead> lzf_head();
   Result<Bytes> unpack(Bytes packed, std::uint64_t text_bytes, std::string& scratch) const;

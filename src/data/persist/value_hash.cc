@@ -30,28 +30,31 @@ constexpr UnixMs kValkeyNoExpiry = -1;
 // A hash that is being read, field by field.
 class Loading {
  public:
-  Loading(Bytes key, const RdbReader& reader, const LoadOptions& options)
-      : entry_(Entry::make_collection(key, values::Type::hash)),
-        reader_(reader),
-        options_(options) {}
+  Loading(Bytes key, const LoadOptions& options)
+      : entry_(Entry::make_collection(key, values::Type::hash)), options_(options) {}
 
   // For so many fields, as far as bytes for them can be there.
   void prepare(std::uint64_t fields, std::size_t bytes_left) {
     if (fields <= options_.limits.hash_listpack_entries) return;
     Hash(entry_->body()).become_hashtable(options_.limits, std::min(fields, bytes_left / 2));
   }
-  Result<> add(Bytes field, Bytes value, UnixMs expiry = kNoExpiry) {
+  Result<> add(Bytes field, Bytes value, UnixMs expiry, const RdbReader& reader) {
     const bool is_over = expiry != kNoExpiry && expiry < options_.now && !options_.keep_expired;
     if (is_over) return {};
     if (expiry != kNoExpiry) expiry = std::min(expiry, values::kFieldExpiryMax);
     if (!Hash(entry_->body()).set(field, value, options_.limits, expiry))
-      return reader_.corrupt("a hash has a duplicate field");
+      return reader.corrupt("a hash has a duplicate field");
     return {};
   }
   // Null when nothing is left.
   Entry* finish() {
     if (HashView(entry_->body()).size() == 0) return nullptr;
     return entry_.release();
+  }
+  std::size_t forget() {
+    const OwnedEntry full(std::exchange(
+        entry_, OwnedEntry(Entry::make_collection(entry_->key(), values::Type::hash))));
+    return full->memory_bytes();
   }
   // Instead of adding fields: `bytes` are a valid listpack that needs no change.
   Entry* adopt(Bytes bytes, Encoding encoding) {
@@ -61,72 +64,62 @@ class Loading {
 
  private:
   OwnedEntry entry_;
-  const RdbReader& reader_;
-  const LoadOptions& options_;
+  const LoadOptions options_;
 };
 
-Result<Entry*> load_pairs(RdbReader& reader, Bytes key, const LoadOptions& options) {
-  TRY(const std::uint64_t count, reader.length());
-  Loading hash(key, reader, options);
-  hash.prepare(count, reader.rest().size());
-  std::string field_room;
-  std::string value_room;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    TRY(const Bytes field, reader.string(field_room));
-    TRY(const Bytes value, reader.string(value_room));
-    TRY_DO(hash.add(field, value));
-  }
-  return hash.finish();
-}
+// In the types of Redis with expiring fields, a time precedes each pair: 0 for none, else relative
+// to the soonest one (plus 1), or absolute in the type of pre-releases. In Valkey's type, each pair
+// is followed by its expiry, or by -1.
+class HashLoader final : public CountedLoader {
+ public:
+  HashLoader(RdbType type, Bytes key, const LoadOptions& options)
+      : type_(type), hash_(key, options) {}
 
-// Pairs with an expiry each: 0 for none, else relative to the soonest one (plus 1), or absolute in
-// the type of pre-releases.
-Result<Entry*> load_triples(RdbReader& reader, RdbType type, Bytes key,
-                            const LoadOptions& options) {
-  const bool is_relative = type == RdbType::hash_metadata;
-  std::uint64_t base = 0;
-  if (is_relative) {
-    TRY(const UnixMs soonest, reader.milliseconds());
-    if (soonest < 0 || static_cast<std::uint64_t>(soonest) > kExpiryMax + 1)
-      return reader.corrupt("the earliest expiry of a hash is out of range");
-    base = static_cast<std::uint64_t>(soonest);
+  Entry* take() override { return hash_.finish(); }
+  std::size_t forget() override { return hash_.forget(); }
+
+ private:
+  Result<std::uint64_t> read_head(RdbReader& reader) override {
+    if (type_ == RdbType::hash_metadata) {
+      TRY(const UnixMs soonest, reader.milliseconds());
+      if (soonest < 0 || static_cast<std::uint64_t>(soonest) > kExpiryMax + 1)
+        return reader.corrupt("the earliest expiry of a hash is out of range");
+      soonest_ = static_cast<std::uint64_t>(soonest);
+    }
+    TRY(const std::uint64_t count, reader.length());
+    hash_.prepare(count, reader.rest().size());
+    return count;
   }
-  TRY(const std::uint64_t count, reader.length());
-  Loading hash(key, reader, options);
-  hash.prepare(count, reader.rest().size());
-  std::string field_room;
-  std::string value_room;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    TRY(std::uint64_t time, reader.length());
-    TRY(const Bytes field, reader.string(field_room));
-    TRY(const Bytes value, reader.string(value_room));
+  Result<> read_element(RdbReader& reader) override {
+    std::uint64_t time = 0;
+    if (type_ == RdbType::hash_metadata || type_ == RdbType::hash_metadata_pre_ga) {
+      TRY(time, reader.length());
+    }
+    TRY(const Bytes field, reader.string(field_room_));
+    TRY(const Bytes value, reader.string(value_room_));
+    if (type_ == RdbType::hash) return hash_.add(field, value, kNoExpiry, reader);
+    TRY(const UnixMs expiry,
+        type_ == RdbType::valkey_hash_with_expiry ? read_expiry(reader) : expiry_of(time, reader));
+    return hash_.add(field, value, expiry, reader);
+  }
+  Result<UnixMs> expiry_of(std::uint64_t time, const RdbReader& reader) const {
+    if (time == 0) return kNoExpiry;
     if (time > kExpiryMax + 1) return reader.corrupt("the expiry of a field is out of range");
-    const bool expires = time != 0;
-    if (expires && is_relative) time += base - 1;
+    if (type_ == RdbType::hash_metadata) time += soonest_ - 1;
     if (time > kExpiryMax) return reader.corrupt("the expiry of a field is out of range");
-    const auto expiry = static_cast<UnixMs>(std::max<std::uint64_t>(time, 1));
-    TRY_DO(hash.add(field, value, expires ? expiry : kNoExpiry));
+    return static_cast<UnixMs>(std::max<std::uint64_t>(time, 1));
   }
-  return hash.finish();
-}
-
-// Valkey's pairs: each is followed by its expiry, or by -1.
-Result<Entry*> load_valkey_triples(RdbReader& reader, Bytes key, const LoadOptions& options) {
-  TRY(const std::uint64_t count, reader.length());
-  Loading hash(key, reader, options);
-  hash.prepare(count, reader.rest().size());
-  std::string field_room;
-  std::string value_room;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    TRY(const Bytes field, reader.string(field_room));
-    TRY(const Bytes value, reader.string(value_room));
+  static Result<UnixMs> read_expiry(RdbReader& reader) {
     TRY(const UnixMs time, reader.milliseconds());
     if (time < kValkeyNoExpiry) return reader.corrupt("the expiry of a field is out of range");
-    const UnixMs expiry = std::clamp<UnixMs>(time, 1, kExpiryMax);
-    TRY_DO(hash.add(field, value, time == kValkeyNoExpiry ? kNoExpiry : expiry));
+    return time == kValkeyNoExpiry ? kNoExpiry : std::clamp<UnixMs>(time, 1, kExpiryMax);
   }
-  return hash.finish();
-}
+
+  const RdbType type_;
+  Loading hash_;
+  std::uint64_t soonest_ = 0;
+  std::string field_room_, value_room_;
+};
 
 // One element at a time; a text that `room` keeps.
 struct ElementReader {
@@ -164,7 +157,7 @@ bool has_distinct_fields(const ListpackView& pack, std::size_t width, const Hash
 
 Result<Entry*> load_from(const ListpackView& pack, std::size_t width, Bytes key,
                          const RdbReader& reader, const LoadOptions& options) {
-  Loading hash(key, reader, options);
+  Loading hash(key, options);
   hash.prepare(pack.size() / width, pack.total_bytes());
   IntegerText field_room;
   IntegerText value_room;
@@ -177,7 +170,7 @@ Result<Entry*> load_from(const ListpackView& pack, std::size_t width, Bytes key,
       elements.at = pack.read(elements.at, time);
       if (time.integer != 0) expiry = time.integer;
     }
-    TRY_DO(hash.add(field, value, expiry));
+    TRY_DO(hash.add(field, value, expiry, reader));
   }
   return hash.finish();
 }
@@ -219,7 +212,7 @@ Result<Entry*> load_packed(const ListpackView& pack, std::size_t width, Bytes ke
   if (!can_stay) return load_from(pack, width, key, reader, options);
   if (!has_distinct_fields(pack, width, options.limits.table_secret))
     return reader.corrupt("a hash has a duplicate field");
-  return Loading(key, reader, options)
+  return Loading(key, options)
       .adopt(pack.bytes(), width == 3 ? Encoding::listpack_ex : Encoding::listpack);
 }
 
@@ -301,20 +294,20 @@ bool append_hash(std::string& out, const Entry& entry, ValueForm form, ValueProg
   return progress.next == table.bucket_count();
 }
 
-Result<Entry*> load_hash(RdbReader& reader, RdbType type, Bytes key, const LoadOptions& options) {
+Result<Entry*> load_packed_hash(RdbReader& reader, RdbType type, Bytes key,
+                                const LoadOptions& options) {
   if (type == RdbType::hash_zipmap)
     return load_converted(reader, key, options, listpack_of_zipmap, false);
   if (type == RdbType::hash_ziplist)
     return load_converted(reader, key, options, listpack_of_ziplist, true);
   if (type == RdbType::hash_listpack) return load_hash_listpack(reader, 2, key, options);
-  if (type == RdbType::hash_listpack_ex) {
-    TRY_DO(reader.milliseconds());  // the soonest expiry: the listpack says it too
-    return load_hash_listpack(reader, 3, key, options);
-  }
-  if (type == RdbType::hash_listpack_ex_pre_ga) return load_hash_listpack(reader, 3, key, options);
-  if (type == RdbType::hash) return load_pairs(reader, key, options);
-  if (type == RdbType::valkey_hash_with_expiry) return load_valkey_triples(reader, key, options);
-  return load_triples(reader, type, key, options);
+  // The soonest expiry comes first, but the listpack says it too.
+  if (type == RdbType::hash_listpack_ex) TRY_DO(reader.milliseconds());
+  return load_hash_listpack(reader, 3, key, options);
+}
+
+std::unique_ptr<ValueLoader> hash_loader(RdbType type, Bytes key, const LoadOptions& options) {
+  return std::make_unique<HashLoader>(type, key, options);
 }
 
 }  // namespace banyan::persist

@@ -7,7 +7,7 @@
 #include "data/persist/load_options.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
-#include "data/persist/rdb_reader.h"
+#include "data/persist/value_loader.h"
 #include "data/persist/value_progress.h"
 #include "data/store/entry.h"
 
@@ -22,8 +22,13 @@ constexpr bool is_hash(RdbType type) {
          type == RdbType::hash_listpack || type == RdbType::valkey_hash_with_expiry ||
          (type >= RdbType::hash_metadata_pre_ga && type <= RdbType::hash_listpack_ex);
 }
-// Requires: is_hash(type).
-Result<store::Entry*> load_hash(RdbReader& reader, RdbType type, Bytes key,
-                                const LoadOptions& options);
+constexpr bool is_packed_hash(RdbType type) {
+  return is_hash(type) && type != RdbType::hash && type != RdbType::valkey_hash_with_expiry &&
+         type != RdbType::hash_metadata && type != RdbType::hash_metadata_pre_ga;
+}
+Result<store::Entry*> load_packed_hash(RdbReader& reader, RdbType type, Bytes key,
+                                       const LoadOptions& options);
+// For the other types of hashes.
+std::unique_ptr<ValueLoader> hash_loader(RdbType type, Bytes key, const LoadOptions& options);
 
 }  // namespace banyan::persist

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/values/list.h"
 
@@ -23,20 +24,6 @@ namespace {
 // What precedes each node of a quicklist.
 constexpr std::uint64_t kPlain = 1;
 constexpr std::uint64_t kPacked = 2;
-
-struct EntryDeleter {
-  void operator()(Entry* entry) const { Entry::destroy(entry); }
-};
-
-Result<> read_elements(RdbReader& reader, Quicklist& list) {
-  std::string scratch;
-  TRY(std::uint64_t count, reader.length());
-  for (; count != 0; --count) {
-    TRY(const Bytes text, reader.string(scratch));
-    list.push(ListEnd::tail, ListpackValue::of(text));
-  }
-  return {};
-}
 
 // Takes the pack.
 void append_node(Quicklist& list, Listpack pack) {
@@ -69,14 +56,43 @@ Result<> read_node(RdbReader& reader, Quicklist& list) {
   return {};
 }
 
-Result<> read_list(RdbReader& reader, RdbType type, Quicklist& list) {
-  if (type == RdbType::list) return read_elements(reader, list);
-  if (type == RdbType::list_ziplist) return read_ziplist(reader, list);
-  TRY(std::uint64_t nodes, reader.length());
-  for (; nodes != 0; --nodes)
-    TRY_DO(type == RdbType::list_quicklist ? read_ziplist(reader, list) : read_node(reader, list));
-  return {};
-}
+class ListLoader final : public CountedLoader {
+ public:
+  ListLoader(RdbType type, Bytes key, const values::EncodingLimits& limits)
+      : type_(type),
+        limits_(limits),
+        entry_(Entry::make_collection(key, values::Type::list)),
+        list_(&List(entry_->body(), limits).refill()) {}
+
+  Entry* take() override {
+    if (list_->size() == 0) return nullptr;
+    List(entry_->body(), limits_).settle();
+    return entry_.release();
+  }
+  std::size_t forget() override {
+    const std::size_t bytes = entry_->memory_bytes();
+    list_ = &List(entry_->body(), limits_).refill();
+    return bytes;
+  }
+
+ private:
+  Result<std::uint64_t> read_head(RdbReader& reader) override {
+    return type_ == RdbType::list_ziplist ? 1 : reader.length();
+  }
+  Result<> read_element(RdbReader& reader) override {
+    if (type_ == RdbType::list_quicklist_2) return read_node(reader, *list_);
+    if (type_ != RdbType::list) return read_ziplist(reader, *list_);
+    std::string scratch;
+    TRY(const Bytes text, reader.string(scratch));
+    list_->push(ListEnd::tail, ListpackValue::of(text));
+    return {};
+  }
+
+  const RdbType type_;
+  const values::EncodingLimits& limits_;
+  OwnedEntry entry_;
+  Quicklist* list_;  // of the entry
+};
 
 }  // namespace
 
@@ -105,14 +121,9 @@ bool append_list(std::string& out, const Entry& entry, Compression compression,
   return progress.next == nodes.size();
 }
 
-Result<Entry*> load_list(RdbReader& reader, RdbType type, Bytes key,
-                         const values::EncodingLimits& limits) {
-  std::unique_ptr<Entry, EntryDeleter> entry(Entry::make_collection(key, values::Type::list));
-  Quicklist& content = List(entry->body(), limits).refill();
-  TRY_DO(read_list(reader, type, content));
-  if (content.size() == 0) return nullptr;
-  List(entry->body(), limits).settle();
-  return entry.release();
+std::unique_ptr<ValueLoader> list_loader(RdbType type, Bytes key,
+                                         const values::EncodingLimits& limits) {
+  return std::make_unique<ListLoader>(type, key, limits);
 }
 
 }  // namespace banyan::persist

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
-#include "data/persist/rdb_reader.h"
+#include "data/persist/value_loader.h"
 #include "data/persist/value_progress.h"
 #include "data/store/entry.h"
 #include "data/values/encoding_limits.h"
@@ -26,8 +26,8 @@ constexpr bool is_list(RdbType type) {
 bool append_list(std::string& out, const store::Entry& entry, Compression compression,
                  ValueProgress& progress);
 
-// Null for a list without elements, which old versions could write.
-Result<store::Entry*> load_list(RdbReader& reader, RdbType type, Bytes key,
-                                const values::EncodingLimits& limits);
+// A list without elements, which old versions could write, loads as null.
+std::unique_ptr<ValueLoader> list_loader(RdbType type, Bytes key,
+                                         const values::EncodingLimits& limits);
 
 }  // namespace banyan::persist

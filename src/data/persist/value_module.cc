@@ -111,13 +111,72 @@ std::optional<Type> type_of_module(std::uint64_t id) {
 }
 
 template <class Handle>
-Result<Entry*> load_operands(ModuleReader& in, std::uint64_t version, Bytes key) {
-  TRY(auto value, Handle::kLoad(in, version));
-  TRY_DO(in.end());
-  Entry* const entry = Entry::make_collection(key, Handle::kType);
-  Handle::assign(entry->body(), std::move(value));
-  return entry;
-}
+class OperandLoader final : public ValueLoader {
+ public:
+  OperandLoader(Bytes key, std::uint64_t version, const HashSecret& secret)
+      : key_(key), secret_(secret), figures_(Handle::kLoader(version)) {}
+
+  Result<bool> step(RdbReader& reader) override {
+    ModuleReader in(reader, secret_, parts_);
+    Result<bool> is_last = read(in);
+    if (is_last) return is_last;
+    return std::unexpected(std::move(is_last).error().in(
+        fmt::format("{} integrity check failed", name_of(Handle::kType))));
+  }
+  Entry* take() override {
+    Entry* const entry = Entry::make_collection(key_, Handle::kType);
+    Handle::assign(entry->body(), figures_->take());
+    return entry;
+  }
+  std::size_t forget() override { return figures_->forget(); }
+
+ private:
+  Result<bool> read(ModuleReader& in) {
+    if (has_all_figures_) {
+      TRY_DO(in.end());
+      return true;
+    }
+    TRY(has_all_figures_, figures_->step(in));
+    return false;
+  }
+
+  const Bytes key_;
+  const HashSecret secret_;
+  StringParts parts_;
+  const decltype(Handle::kLoader(0)) figures_;
+  bool has_all_figures_ = false;
+};
+
+// Reads the name of the type, and leaves the rest to the loader of that type.
+class ModuleLoader final : public ValueLoader {
+ public:
+  ModuleLoader(Bytes key, const HashSecret& secret) : key_(key), secret_(secret) {}
+
+  Result<bool> step(RdbReader& reader) override {
+    if (operands_ != nullptr) return operands_->step(reader);
+    TRY(const std::uint64_t id, reader.length());
+    const std::uint64_t version = module_version(id);
+    const std::optional<Type> type = type_of_module(id);
+    if (!type)
+      return fail(Errc::corrupt,
+                  fmt::format("The snapshot contains a value of the unsupported module type '{}'",
+                              module_name(id)));
+    return values::with_opaque(*type, [&]<class Handle>(Handle) -> Result<bool> {
+      if (version > Handle::kNewestVersion)
+        return reader.corrupt(
+            fmt::format("{}: encoding version {} is too new", module_name(id), version));
+      operands_ = std::make_unique<OperandLoader<Handle>>(key_, version, secret_);
+      return false;
+    });
+  }
+  Entry* take() override { return operands_->take(); }
+  std::size_t forget() override { return operands_->forget(); }
+
+ private:
+  const Bytes key_;
+  const HashSecret secret_;
+  std::unique_ptr<ValueLoader> operands_;
+};
 
 }  // namespace
 
@@ -133,23 +192,15 @@ bool append_module_value(std::string& out, const Entry& entry, Compression compr
 
 bool is_known_module(std::uint64_t id) { return type_of_module(id).has_value(); }
 
-Result<Entry*> load_module_value(RdbReader& reader, std::uint64_t id, Bytes key,
-                                 const HashSecret& secret) {
-  const std::string name = module_name(id);
-  const std::uint64_t version = module_version(id);
+bool can_load_module(std::uint64_t id) {
   const std::optional<Type> type = type_of_module(id);
-  if (!type)
-    return fail(
-        Errc::corrupt,
-        fmt::format("The snapshot contains a value of the unsupported module type '{}'", name));
-  return values::with_opaque(*type, [&]<class Handle>(Handle) -> Result<Entry*> {
-    if (version > Handle::kNewestVersion)
-      return reader.corrupt(fmt::format("{}: encoding version {} is too new", name, version));
-    ModuleReader in(reader, secret);
-    Result<Entry*> loaded = load_operands<Handle>(in, version, key);
-    if (loaded) return loaded;
-    return std::unexpected(std::move(loaded).error().in(name + " integrity check failed"));
-  });
+  return type && values::with_opaque(*type, [&]<class Handle>(Handle) {
+           return module_version(id) <= Handle::kNewestVersion;
+         });
+}
+
+std::unique_ptr<ValueLoader> module_loader(Bytes key, const HashSecret& secret) {
+  return std::make_unique<ModuleLoader>(key, secret);
 }
 
 }  // namespace banyan::persist

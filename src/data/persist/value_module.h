@@ -4,7 +4,7 @@
 // Vocabulary   A *module value* is the type's name and encoding version in one number, then pairs
 //              of an opcode and an operand (rdb_format.h).
 // Threads      None.
-// Failure      load_module_value(): corrupt, or need_more; every figure is checked.
+// Failure      See value_loader.h. Every figure is checked.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@
 #include "base/hash.h"
 #include "base/result.h"
 #include "data/persist/rdb_append.h"
-#include "data/persist/rdb_reader.h"
+#include "data/persist/value_loader.h"
 #include "data/persist/value_progress.h"
 #include "data/store/entry.h"
 
@@ -24,9 +24,8 @@ bool append_module_value(std::string& out, const store::Entry& entry, Compressio
                          ValueProgress& progress);
 
 bool is_known_module(std::uint64_t module_id);
+bool can_load_module(std::uint64_t module_id);  // its encoding version too
 
-// What follows the number `module_id`.
-Result<store::Entry*> load_module_value(RdbReader& reader, std::uint64_t module_id, Bytes key,
-                                        const HashSecret& secret);
+std::unique_ptr<ValueLoader> module_loader(Bytes key, const HashSecret& secret);
 
 }  // namespace banyan::persist

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 
 #include "data/values/stream_value.h"
 
@@ -37,6 +38,13 @@ struct ValueProgress {
   values::StreamValue::Groups::const_iterator group = {};
   values::StreamGroup::Consumers::const_iterator consumer = {};
   std::shared_ptr<void> notes = {};  // of an opaque value (data/encodings/figures.h)
+
+  // For values that are written as commands (value_commands.h), or summed up (checksum_format.h).
+  std::optional<bool> is_divided = {};
+  bool is_second_pass = false;
+  values::StreamId next_id = values::kStreamIdMin;
+  std::uint64_t commands = 0;  // that have been begun
+  std::uint64_t hash = 0;
 
   void spend(std::size_t bytes) { work -= std::min(work, bytes + kElementWork); }
   bool is_piece_over() const { return work == 0; }

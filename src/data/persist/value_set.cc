@@ -28,18 +28,33 @@ Result<> add(Entry& entry, const SetMember& member, const RdbReader& reader,
   return {};
 }
 
-Result<Entry*> load_strings(RdbReader& reader, Bytes key, const EncodingLimits& limits) {
-  TRY(const std::uint64_t count, reader.length());
-  if (count == 0) return nullptr;
-  const bool is_large = count > limits.set_intset_entries;
-  OwnedEntry entry = make_set(key, is_large ? Encoding::hashtable : Encoding::intset, limits);
-  std::string scratch;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    TRY(const Bytes text, reader.string(scratch));
-    TRY_DO(add(*entry, SetMember::of(text), reader, limits));
+class SetLoader final : public CountedLoader {
+ public:
+  SetLoader(Bytes key, const EncodingLimits& limits) : key_(key), limits_(limits) {}
+
+  Entry* take() override { return entry_.release(); }
+  std::size_t forget() override {
+    return std::exchange(entry_, make_set(key_, Encoding::hashtable, limits_))->memory_bytes();
   }
-  return entry.release();
-}
+
+ private:
+  Result<std::uint64_t> read_head(RdbReader& reader) override {
+    TRY(const std::uint64_t count, reader.length());
+    const bool is_large = count > limits_.set_intset_entries;
+    if (count != 0)
+      entry_ = make_set(key_, is_large ? Encoding::hashtable : Encoding::intset, limits_);
+    return count;
+  }
+  Result<> read_element(RdbReader& reader) override {
+    TRY(const Bytes text, reader.string(room_));
+    return add(*entry_, SetMember::of(text), reader, limits_);
+  }
+
+  const Bytes key_;
+  const EncodingLimits& limits_;
+  OwnedEntry entry_;
+  std::string room_;
+};
 
 // From an intset or listpack that is too large by our settings, a hashtable is made.
 Result<Entry*> load_intset(RdbReader& reader, Bytes key, const EncodingLimits& limits) {
@@ -113,10 +128,14 @@ bool append_set(std::string& out, const Entry& entry, Compression compression,
   return progress.next == table.bucket_count();
 }
 
-Result<Entry*> load_set(RdbReader& reader, RdbType type, Bytes key, const EncodingLimits& limits) {
-  if (type == RdbType::set_intset) return load_intset(reader, key, limits);
-  if (type == RdbType::set_listpack) return load_set_listpack(reader, key, limits);
-  return load_strings(reader, key, limits);
+std::unique_ptr<ValueLoader> set_loader(Bytes key, const EncodingLimits& limits) {
+  return std::make_unique<SetLoader>(key, limits);
+}
+
+Result<Entry*> load_packed_set(RdbReader& reader, RdbType type, Bytes key,
+                               const EncodingLimits& limits) {
+  return type == RdbType::set_intset ? load_intset(reader, key, limits)
+                                     : load_set_listpack(reader, key, limits);
 }
 
 }  // namespace banyan::persist

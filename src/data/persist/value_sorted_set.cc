@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/values/sorted_set.h"
 
@@ -19,7 +20,9 @@ using values::SortedSetView;
 
 namespace {
 
-Result<> gather(MemberGatherer& members, Bytes text, double score, const RdbReader& reader) {
+// `Members` is a MemberGatherer or a MemberTree.
+template <class Members>
+Result<> gather(Members& members, Bytes text, double score, const RdbReader& reader) {
   if (std::isnan(score)) return reader.corrupt("a score is not a number");
   if (text.size() > encodings::Member::kBytesMax) return reader.corrupt("a member is too long");
   const std::uint64_t hash = members.hash(text);
@@ -35,24 +38,45 @@ Entry* entry_of(MemberGatherer& members, Bytes key, const EncodingLimits& limits
   return entry;
 }
 
-Result<Entry*> load_pairs(RdbReader& reader, RdbType type, Bytes key,
-                          const EncodingLimits& limits) {
-  TRY(const std::uint64_t count, reader.length());
-  if (count == 0) return nullptr;
-  MemberGatherer members(limits.table_secret);
-  std::string scratch;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    TRY(const Bytes text, reader.string(scratch));
-    double score = 0;
-    if (type == RdbType::zset) {
-      TRY(score, reader.text_double());
-    } else {
-      TRY(score, reader.binary_double());
-    }
-    TRY_DO(gather(members, text, score, reader));
+// Gathering members is quicker than inserting them into a tree, but ends with a pass over all. So
+// only the first ones are gathered.
+class SortedSetLoader final : public CountedLoader {
+ public:
+  SortedSetLoader(RdbType type, Bytes key, const EncodingLimits& limits)
+      : type_(type), key_(key), limits_(limits), first_(limits.table_secret) {}
+
+  Entry* take() override {
+    if (tree_ == nullptr) return first_.size() == 0 ? nullptr : entry_of(first_, key_, limits_);
+    Entry* const entry = Entry::make_collection(key_, values::Type::sorted_set);
+    SortedSet::destroy(entry->body());
+    entry->body().set(Encoding::skiplist, tree_.release());
+    return entry;
   }
-  return entry_of(members, key, limits);
-}
+  std::size_t forget() override {
+    if (tree_ == nullptr) tree_ = first_.finish();
+    return std::exchange(tree_, std::make_unique<encodings::MemberTree>(limits_.table_secret))
+        ->memory_bytes();
+  }
+
+ private:
+  Result<> read_element(RdbReader& reader) override {
+    constexpr std::size_t kGatheredMax = 32UL * 1024;
+    TRY(const Bytes text, reader.string(room_));
+    TRY(const double score, type_ == RdbType::zset ? reader.text_double() : reader.binary_double());
+    if (tree_ == nullptr &&
+        first_.size() > std::max<std::size_t>(kGatheredMax, limits_.zset_listpack_entries))
+      tree_ = first_.finish();
+    return tree_ == nullptr ? gather(first_, text, score, reader)
+                            : gather(*tree_, text, score, reader);
+  }
+
+  const RdbType type_;
+  const Bytes key_;
+  const EncodingLimits& limits_;
+  MemberGatherer first_;
+  std::unique_ptr<encodings::MemberTree> tree_;
+  std::string room_;
+};
 
 // Member by member: what comes from outside may be in no order, hold a member twice, or an integer
 // as text.
@@ -127,16 +151,15 @@ bool append_sorted_set(std::string& out, const Entry& entry, Compression compres
   return progress.next == size;
 }
 
-bool is_sorted_set(RdbType type) {
-  return type == RdbType::zset || type == RdbType::zset_2 || type == RdbType::zset_ziplist ||
-         type == RdbType::zset_listpack;
+std::unique_ptr<ValueLoader> sorted_set_loader(RdbType type, Bytes key,
+                                               const EncodingLimits& limits) {
+  return std::make_unique<SortedSetLoader>(type, key, limits);
 }
 
-Result<Entry*> load_sorted_set(RdbReader& reader, RdbType type, Bytes key,
-                               const EncodingLimits& limits) {
-  if (type == RdbType::zset_listpack) return load_sorted_set_listpack(reader, key, limits);
-  if (type == RdbType::zset_ziplist) return load_ziplist(reader, key, limits);
-  return load_pairs(reader, type, key, limits);
+Result<Entry*> load_packed_sorted_set(RdbReader& reader, RdbType type, Bytes key,
+                                      const EncodingLimits& limits) {
+  return type == RdbType::zset_listpack ? load_sorted_set_listpack(reader, key, limits)
+                                        : load_ziplist(reader, key, limits);
 }
 
 }  // namespace banyan::persist

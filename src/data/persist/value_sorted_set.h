@@ -2,15 +2,15 @@
 // and the two older forms.
 //
 // Threads   None; the caller owns the entry, or holds its partition's lock.
-// Failure   load_sorted_set(): corrupt (or need_more). Null for a sorted set without members, which
-//           Redis never writes and skips.
+// Failure   See values.h. A sorted set without members, which Redis never writes and skips, loads
+//           as null.
 #pragma once
 
 #include <string>
 
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
-#include "data/persist/rdb_reader.h"
+#include "data/persist/value_loader.h"
 #include "data/persist/value_progress.h"
 #include "data/store/entry.h"
 #include "data/values/encoding_limits.h"
@@ -21,9 +21,10 @@ RdbType sorted_set_rdb_type(const store::Entry& entry);
 // A piece of it; see value_progress.h.
 bool append_sorted_set(std::string& out, const store::Entry& entry, Compression compression,
                        ValueProgress& progress);
-bool is_sorted_set(RdbType type);
-// Requires: is_sorted_set(type).
-Result<store::Entry*> load_sorted_set(RdbReader& reader, RdbType type, Bytes key,
-                                      const values::EncodingLimits& limits);
+// For the types `zset` and `zset_2`, and for the other two.
+std::unique_ptr<ValueLoader> sorted_set_loader(RdbType type, Bytes key,
+                                               const values::EncodingLimits& limits);
+Result<store::Entry*> load_packed_sorted_set(RdbReader& reader, RdbType type, Bytes key,
+                                             const values::EncodingLimits& limits);
 
 }  // namespace banyan::persist

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include <fmt/core.h>
-
 namespace banyan::persist {
 namespace {
 
@@ -12,14 +10,11 @@ using values::kRawStreamIdBytes;
 using values::OrderedById;
 using values::StreamBlock;
 using values::StreamConsumer;
-using values::StreamEntry;
 using values::StreamGroup;
 using values::StreamId;
 using values::StreamPending;
 using values::StreamProducers;
 using values::StreamValue;
-
-// --- Writing.
 
 void append_id(std::string& out, StreamId id) {
   append_length(out, id.ms);
@@ -216,182 +211,6 @@ void renumber(const OrderedById<T>& items, std::uint64_t& place) {
   if (place == items.size()) place = (place + kRun<T> - 1) / kRun<T> * kRun<T>;
 }
 
-// --- Reading.
-
-Result<StreamId> read_id(RdbReader& reader) {
-  TRY(const std::uint64_t ms, reader.length());
-  TRY(const std::uint64_t seq, reader.length());
-  return StreamId{ms, seq};
-}
-
-Result<StreamId> read_raw_id(RdbReader& reader) {
-  TRY(const Bytes raw, reader.raw(kRawStreamIdBytes));
-  return values::read_raw_stream_id(raw.data());
-}
-
-Result<StreamValue::Blocks> read_blocks(RdbReader& reader) {
-  TRY(std::uint64_t left, reader.length());
-  StreamValue::Blocks blocks;
-  std::string scratch;
-  StreamId before;
-  for (; left > 0; --left) {
-    TRY(const Bytes raw, reader.string(scratch));
-    if (raw.size() != kRawStreamIdBytes) return reader.corrupt("stream: a block has no valid ID");
-    const StreamId id = values::read_raw_stream_id(raw.data());
-    if (StreamEntry last; !blocks.empty() && id <= before && blocks.back().live() > 0) {
-      blocks.back() = blocks.back().without_tombstones();  // see StreamBlock::decode()
-      if (blocks.back().last(last)) before = last.id;
-    }
-    if (!blocks.empty() && id <= before)
-      return reader.corrupt("stream: the blocks are not in ascending order");
-    TRY(const Bytes bytes, reader.string(scratch));
-    auto block = StreamBlock::decode(id, bytes);
-    if (!block) return reader.corrupt(block.error().text());
-    StreamEntry last;
-    before = block->last(last) ? last.id : id;
-    blocks.append(*std::move(block));
-  }
-  return blocks;
-}
-
-// Redis takes the counts of a file as they are, and versions of it have written wrong ones. They
-// can be seen from the entries: then `remark` says what was put right.
-Result<StreamValue> read_entries(RdbReader& reader, RdbType type, std::string* remark) {
-  TRY(StreamValue::Blocks blocks, read_blocks(reader));
-  TRY(const std::uint64_t size, reader.length());
-  StreamValue::Counters counters;  // an old type does not say how many were added: those there are
-  TRY(counters.last_id, read_id(reader));
-  if (type != RdbType::stream_listpacks) {
-    TRY_DO(read_id(reader));  // the first ID: it is seen from the entries
-    TRY(counters.max_deleted_id, read_id(reader));
-    TRY(counters.entries_added, reader.length());
-  }
-  StreamValue stream = StreamValue::load(std::move(blocks), counters);
-  if (remark == nullptr) return stream;
-  if (stream.size() != size)
-    *remark = fmt::format("the stream's stored length was {}, but it has {} entries", size,
-                          stream.size());
-  else if (stream.counters().last_id != counters.last_id)
-    *remark = "the stream's last ID was lower than the ID of an entry";
-  else if (type != RdbType::stream_listpacks && stream.entries_added() != counters.entries_added)
-    *remark = "the stream's count of added entries was lower than its length";
-  return stream;
-}
-
-// Pending entries, not assigned to a consumer yet.
-Result<OrderedById<StreamPending>> read_pending(RdbReader& reader) {
-  TRY(std::uint64_t left, reader.length());
-  OrderedById<StreamPending> result;
-  for (; left > 0; --left) {
-    StreamPending pending;
-    TRY(pending.id, read_raw_id(reader));
-    TRY(pending.delivered, reader.milliseconds());
-    TRY(pending.deliveries, reader.length());
-    if (!result.empty() && pending.id <= result.back().id)
-      return reader.corrupt("stream: the pending entries are not in ascending order");
-    result.append(pending);
-  }
-  return result;
-}
-
-Result<> read_consumer(RdbReader& reader, RdbType type, StreamGroup& group,
-                       OrderedById<StreamPending>& pending) {
-  std::string scratch;
-  TRY(const Bytes name, reader.string(scratch));
-  StreamConsumer* consumer = group.create_consumer(name, 0);
-  if (consumer == nullptr)
-    return reader.corrupt("stream: a group has two consumers with the same name");
-  TRY(consumer->seen, reader.milliseconds());
-  consumer->active = consumer->seen;
-  if (type >= RdbType::stream_listpacks_3) {
-    TRY(consumer->active, reader.milliseconds());
-  }
-  TRY(std::uint64_t left, reader.length());
-  for (; left > 0; --left) {
-    TRY(const StreamId id, read_raw_id(reader));
-    StreamPending* found = pending.find(id);
-    if (found == nullptr || found->consumer != nullptr)
-      return reader.corrupt(
-          "stream: a consumer owns an entry that is not pending or belongs to another consumer");
-    found->consumer = consumer;
-  }
-  return {};
-}
-
-Result<> read_released(RdbReader& reader, StreamGroup& group) {
-  TRY(std::uint64_t left, reader.length());
-  for (; left > 0; --left) {
-    TRY(const StreamId id, read_raw_id(reader));
-    const StreamPending* const found = group.find_pending(id);
-    if (found == nullptr || found->consumer != nullptr)
-      return reader.corrupt("stream: a released entry is not pending, or has a consumer");
-    group.release(id);
-  }
-  return {};
-}
-
-Result<> read_group(RdbReader& reader, RdbType type, StreamValue& stream) {
-  std::string scratch;
-  TRY(const Bytes view, reader.string(scratch));
-  const std::string name(view);
-  TRY(const StreamId last_id, read_id(reader));
-  std::int64_t entries_read = stream.entries_up_to(last_id);
-  if (type != RdbType::stream_listpacks) {
-    TRY(const std::uint64_t raw, reader.length());
-    entries_read = static_cast<std::int64_t>(raw);
-    if (entries_read < StreamGroup::kReadUnknown)
-      return reader.corrupt("stream: a group has a negative count of entries read");
-  }
-  StreamGroup* group = stream.create_group(name, last_id, entries_read);
-  if (group == nullptr) return reader.corrupt("stream: two groups have the same name");
-  TRY(OrderedById<StreamPending> pending, read_pending(reader));
-  TRY(std::uint64_t consumers, reader.length());
-  for (; consumers > 0; --consumers) TRY_DO(read_consumer(reader, type, *group, pending));
-  for (auto at = pending.begin(); !pending.is_end(at); at = pending.next(at))
-    group->append_pending(pending.at(at));
-  if (type == RdbType::stream_with_released) TRY_DO(read_released(reader, *group));
-  if (group->released_count() > 0) stream.mark_released();
-  const OrderedById<StreamPending>& all = group->pending();
-  for (auto at = all.begin(); !all.is_end(at); at = all.next(at))
-    if (all.at(at).consumer == nullptr)
-      return reader.corrupt("stream: a pending entry has no consumer");
-  return {};
-}
-
-// Redis writes this part for every stream. It is kept only if it says something, so that other
-// streams can be written in an older type again.
-Result<> read_producers(RdbReader& reader, StreamValue& stream, const config::Encodings& settings) {
-  using Limits = StreamProducers::Limits;
-  Limits limits;
-  TRY(limits.seconds, reader.length());
-  TRY(limits.size, reader.length());
-  if (limits.seconds < 1 || limits.seconds > Limits::kSecondsMax || limits.size < 1 ||
-      limits.size > Limits::kSizeMax)
-    return reader.corrupt("stream: the limits for idempotent producers are out of range");
-  StreamProducers producers(limits);
-  std::string producer_room, name_room;
-  TRY(std::uint64_t left, reader.length());
-  for (; left > 0; --left) {
-    TRY(const Bytes producer, reader.string(producer_room));
-    TRY(std::uint64_t records, reader.length());
-    for (; records > 0; --records) {
-      TRY(const Bytes name, reader.string(name_room));
-      TRY(const StreamId id, read_id(reader));
-      if (producer.empty() || name.empty())
-        return reader.corrupt("stream: a producer's record has an empty name");
-      producers.remember(producer, name, id);
-    }
-  }
-  TRY(producers.added, reader.length());
-  TRY(producers.duplicates, reader.length());
-  const config::Encodings defaults;
-  const bool has_own_limits =
-      limits != Limits{settings.stream_idmp_seconds, settings.stream_idmp_size} &&
-      limits != Limits{defaults.stream_idmp_seconds, defaults.stream_idmp_size};
-  if (has_own_limits || !producers.all().empty()) stream.set_producers(std::move(producers));
-  return {};
-}
-
 }  // namespace
 
 RdbType stream_rdb_type(const StreamValue& stream, config::RdbFormat format) {
@@ -418,15 +237,6 @@ void go_on_with(const StreamValue& copy, const StreamValue& stream, ValueProgres
 bool append_stream(std::string& out, const StreamValue& stream, ValueForm form,
                    ValueProgress& progress) {
   return Writer(out, stream, form, progress).write();
-}
-
-Result<StreamValue> load_stream(RdbReader& reader, RdbType type, std::string* remark,
-                                const config::Encodings& settings) {
-  TRY(StreamValue stream, read_entries(reader, type, remark));
-  TRY(std::uint64_t groups, reader.length());
-  for (; groups > 0; --groups) TRY_DO(read_group(reader, type, stream));
-  if (type >= RdbType::stream_with_producers) TRY_DO(read_producers(reader, stream, settings));
-  return stream;
 }
 
 }  // namespace banyan::persist

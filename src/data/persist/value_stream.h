@@ -1,17 +1,14 @@
 // Streams as RDB holds them: their blocks as they are, then counters, groups, consumers and what is
-// pending.
+// pending. stream_loader.h reads them.
 //
 // Threads   None.
-// Failure   load_stream(): corrupt, or need_more; every block, ID, name and reference is checked.
 #pragma once
 
 #include <string>
 
-#include "base/result.h"
 #include "config/encodings.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
-#include "data/persist/rdb_reader.h"
 #include "data/persist/value_progress.h"
 #include "data/values/stream_value.h"
 
@@ -37,10 +34,5 @@ bool append_stream(std::string& out, const values::StreamValue& stream, ValueFor
 // See values.h.
 void go_on_with(const values::StreamValue& copy, const values::StreamValue& stream,
                 ValueProgress& progress);
-
-// Requires: is_stream(type). `remark`: see LoadOptions.
-Result<values::StreamValue> load_stream(RdbReader& reader, RdbType type,
-                                        std::string* remark = nullptr,
-                                        const config::Encodings& settings = {});
 
 }  // namespace banyan::persist

@@ -4,6 +4,9 @@
 
 #include "base/rng.h"
 #include "base/seeds_for_test.h"
+#include "data/persist/owned_entry.h"
+#include "data/persist/values.h"
+#include "data/values/stream.h"
 
 namespace banyan::persist {
 namespace {
@@ -43,6 +46,13 @@ std::string written(const StreamValue& stream, Compression compression = Compres
   ValueProgress progress;
   EXPECT_TRUE(append_stream(out, stream, compression, progress));
   return out;
+}
+
+Result<StreamValue> load_stream(RdbReader& reader, RdbType type, std::string* remark = nullptr) {
+  const values::EncodingLimits limits;
+  TRY(store::Entry* const entry,
+      load_value(reader, type, "k", {.limits = limits, .remark = remark}));
+  return std::move(values::Stream::of(OwnedEntry(entry)->body()));
 }
 
 Result<StreamValue> loaded(Bytes bytes, RdbType type = kStreamTypeWritten) {

@@ -4,60 +4,19 @@
 
 #include "base/check.h"
 #include "data/persist/rdb_shape.h"
+#include "data/persist/stream_loader.h"
 #include "data/persist/value_hash.h"
 #include "data/persist/value_list.h"
 #include "data/persist/value_module.h"
 #include "data/persist/value_set.h"
 #include "data/persist/value_sorted_set.h"
 #include "data/persist/value_stream.h"
+#include "data/persist/value_string.h"
 #include "data/values/stream.h"
 
 namespace banyan::persist {
 
 using store::Entry;
-
-namespace {
-
-bool append_text(std::string& out, const Entry& entry, Compression compression,
-                 ValueProgress& progress) {
-  if (entry.is_integer()) {
-    progress.spend(sizeof entry.integer());
-    append_int_string(out, entry.integer());
-    return true;
-  }
-  IntegerText room;
-  const Bytes text = entry.text(room);
-  // To compress a very long one takes so much time that others would notice: in pieces, it is
-  // written as it is.
-  constexpr std::size_t kOneElementMax = 4UL * 1024 * 1024;
-  if (text.size() <= kOneElementMax || progress.work == ValueProgress::kAllWork) {
-    progress.spend(text.size());
-    append_string(out, text, compression);
-    return true;
-  }
-  if (progress.next == 0) append_length(out, text.size());
-  const Bytes piece = text.substr(progress.next, progress.work);
-  out += piece;
-  progress.next += piece.size();
-  progress.spend(piece.size());
-  return progress.next == text.size();
-}
-
-Result<Entry*> load_text(RdbReader& reader, Bytes key) {
-  std::string scratch;
-  TRY(const Bytes text, reader.string(scratch));
-  return Entry::make(key, store::StringValue::of(text));
-}
-
-Result<Entry*> load_stream_entry(RdbReader& reader, RdbType type, Bytes key,
-                                 const LoadOptions& options) {
-  TRY(values::StreamValue stream, load_stream(reader, type, options.remark, options.limits));
-  Entry* entry = Entry::make_collection(key, values::Type::stream);
-  values::Stream::of(entry->body()) = std::move(stream);
-  return entry;
-}
-
-}  // namespace
 
 RdbType rdb_type(const Entry& entry, config::RdbFormat format) {
   switch (shape_of(entry.type())) {
@@ -122,27 +81,43 @@ static std::string_view checked_name(RdbType type) {
   return is_stream(type) ? "Stream listpack" : type_name(type);
 }
 
+Error failed_check(RdbType type, Error cause) {
+  if (type == RdbType::module_2) return cause;  // it names the module's type
+  return std::move(cause).in(fmt::format("{} integrity check failed", checked_name(type)));
+}
+
+std::unique_ptr<ValueLoader> loader_for(RdbType type, Bytes key, const LoadOptions& options) {
+  if (type == RdbType::string) return text_loader(key);
+  if (type == RdbType::module_2) return module_loader(key, options.limits.table_secret);
+  if (is_list(type)) return list_loader(type, key, options.limits);
+  if (type == RdbType::set) return set_loader(key, options.limits);
+  if (type == RdbType::zset || type == RdbType::zset_2)
+    return sorted_set_loader(type, key, options.limits);
+  if (is_stream(type)) return stream_loader(type, key, options);
+  return is_hash(type) && !is_packed_hash(type) ? hash_loader(type, key, options) : nullptr;
+}
+
 static Result<Entry*> load_checked(RdbReader& reader, RdbType type, Bytes key,
                                    const LoadOptions& options) {
   if (type == RdbType::string) return load_text(reader, key);
-  if (is_list(type)) return load_list(reader, type, key, options.limits);
-  if (type == RdbType::set || type == RdbType::set_intset || type == RdbType::set_listpack)
-    return load_set(reader, type, key, options.limits);
-  if (is_sorted_set(type)) return load_sorted_set(reader, type, key, options.limits);
-  if (is_hash(type)) return load_hash(reader, type, key, options);
-  if (is_stream(type)) return load_stream_entry(reader, type, key, options);
-  return fail(Errc::corrupt, fmt::format("value type {} is not supported", type_byte(type)));
+  if (is_packed_hash(type)) return load_packed_hash(reader, type, key, options);
+  if (type == RdbType::set_intset || type == RdbType::set_listpack)
+    return load_packed_set(reader, type, key, options.limits);
+  if (type == RdbType::zset_ziplist || type == RdbType::zset_listpack)
+    return load_packed_sorted_set(reader, type, key, options.limits);
+  const std::unique_ptr<ValueLoader> loader = loader_for(type, key, options);
+  if (loader == nullptr)
+    return fail(Errc::corrupt, fmt::format("value type {} is not supported", type_byte(type)));
+  for (bool is_last = false; !is_last;) {
+    TRY(is_last, loader->step(reader));
+  }
+  return loader->take();
 }
 
 Result<Entry*> load_value(RdbReader& reader, RdbType type, Bytes key, const LoadOptions& options) {
-  if (type == RdbType::module_2) {
-    TRY(const std::uint64_t id, reader.length());
-    return load_module_value(reader, id, key, options.limits.table_secret);
-  }
   Result<Entry*> loaded = load_checked(reader, type, key, options);
   if (loaded) return loaded;
-  return std::unexpected(
-      std::move(loaded).error().in(fmt::format("{} integrity check failed", checked_name(type))));
+  return std::unexpected(failed_check(type, std::move(loaded).error()));
 }
 
 }  // namespace banyan::persist

@@ -7,6 +7,7 @@
 //                     allocated for a length that was only claimed.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "base/result.h"
@@ -18,6 +19,8 @@
 #include "data/store/entry.h"
 
 namespace banyan::persist {
+
+class ValueLoader;
 
 // What it is written as: a type that Redis 7.0 can read, unless the value needs a newer one.
 RdbType rdb_type(const store::Entry& entry,
@@ -33,5 +36,11 @@ void go_on_with(const store::Entry& copy, const store::Entry& entry, ValueProgre
 // An entry without expiry. Null: nothing of the value is left (all its fields have expired).
 Result<store::Entry*> load_value(RdbReader& reader, RdbType type, Bytes key,
                                  const LoadOptions& options);
+
+// Returns null if a value of this type is a single element. The key, and what the options refer to,
+// must outlive the loader.
+std::unique_ptr<ValueLoader> loader_for(RdbType type, Bytes key, const LoadOptions& options);
+// What load_value() makes of an error of that loader.
+Error failed_check(RdbType type, Error cause);
 
 }  // namespace banyan::persist

@@ -80,12 +80,6 @@ std::optional<BloomFilter::Layer> BloomFilter::layer(const Figures& figures, std
   return Layer{figures, Modulus(used), PagedBytes(bytes)};
 }
 
-std::optional<BloomFilter::Layer> BloomFilter::layer(const Figures& figures, Bytes bits) {
-  auto made = layer(figures, bits.size());
-  if (made) made->bits.write(0, bits);
-  return made;
-}
-
 std::optional<BloomFilter> BloomFilter::from_layers(std::uint32_t options, std::uint32_t growth,
                                                     std::vector<Layer> layers) {
   if (layers.empty() || growth == 0 || (options & ~kOptionsKnown) != 0) return std::nullopt;

@@ -76,7 +76,6 @@ class BloomFilter : public Lender<BloomFilter> {
                                                 std::vector<Layer> layers);
   // An empty layer; or one with `bits`. nullopt: the figures cannot be.
   static std::optional<Layer> layer(const Figures& figures, std::size_t bytes);
-  static std::optional<Layer> layer(const Figures& figures, Bytes bits);
 
   // The filter does not grow beyond `bytes_max` reserved bytes.
   Added add(Bytes item, std::size_t bytes_max = SIZE_MAX);

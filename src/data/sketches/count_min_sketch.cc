@@ -85,10 +85,10 @@ bool CountMinSketch::merge(std::span<const Source> sources) {
   return true;
 }
 
-void CountMinSketch::load(std::uint64_t count, Bytes counters) {
+void CountMinSketch::load(std::uint64_t count, PagedBytes counters) {
   CHECK(counters.size() == counters_.size());
   count_ = count;
-  counters_.write(0, counters);
+  counters_ = std::move(counters);
 }
 
 }  // namespace banyan::sketches

@@ -44,7 +44,7 @@ class CountMinSketch : public Lender<CountMinSketch> {
   // overflow: then nothing has changed. Requires: all have the same width and depth.
   bool merge(std::span<const Source> sources);
   // As a file has them. Requires: bytes for all counters.
-  void load(std::uint64_t count, Bytes counters);
+  void load(std::uint64_t count, PagedBytes counters);
 
   std::size_t memory_bytes() const { return sizeof *this + counters_.memory_bytes(); }
   std::size_t reserved_bytes() const { return counters_.size(); }

@@ -23,9 +23,40 @@ constexpr std::size_t kBloomHeadBytes = 20, kBloomLayerBytes = 53;
 constexpr std::size_t kCuckooHeaderBytes = 38;
 constexpr std::size_t kOldCuckooHeaderBytes = 46;  // with a pointer behind it
 
-// `array_of(layer)` is the bytes of a layer.
-template <class Layers, class ArrayOf>
-Chunk chunk_of(const Layers& layers, std::uint64_t position, const ArrayOf& array_of) {
+const PagedBytes& array_of(const BloomFilter::Layer& layer) { return layer.bits; }
+const PagedBytes& array_of(const PagedBytes& layer) { return layer; }
+
+template <class Layers>
+std::size_t bytes_in(const Layers& layers) {
+  std::size_t bytes = 0;
+  for (const auto& layer : layers) bytes += array_of(layer).size();
+  return bytes;
+}
+
+template <class Filter>
+bool write_chunks(encodings::RecipeWriter& out, Bytes command, const Filter& filter) {
+  struct Place {
+    std::size_t layer = 0, page = 0, position = 0;
+  };
+  auto& at = out.notes<Place>();
+  if (at.position == 0) {
+    out.command(command, {"1", header_of(filter)});
+    at.position = 1;
+  }
+  while (at.layer < filter.layers().size() && out.work_left() > 0) {
+    const PagedBytes& array = array_of(filter.layers()[at.layer]);
+    at.position += array.page(at.page).size();
+    if (array.is_zero(at.page))
+      out.spend(1);
+    else
+      out.command(command, {std::to_string(at.position), array.page(at.page)});
+    if (++at.page == array.page_count()) at = {at.layer + 1, 0, at.position};
+  }
+  return at.layer == filter.layers().size();
+}
+
+template <class Layers>
+Chunk chunk_of(const Layers& layers, std::uint64_t position) {
   constexpr std::uint64_t kChunkBytesMax = 1 << 20;
   if (position == 0) return {};
   std::uint64_t at = position - 1;
@@ -125,13 +156,27 @@ std::optional<CuckooFilter> cuckoo_of_header(Bytes header) {
 }
 
 Chunk chunk_at(const BloomFilter& filter, std::uint64_t position) {
-  return chunk_of(filter.layers(), position,
-                  [](const BloomFilter::Layer& layer) -> const PagedBytes& { return layer.bits; });
+  return chunk_of(filter.layers(), position);
 }
 
 Chunk chunk_at(const CuckooFilter& filter, std::uint64_t position) {
-  return chunk_of(filter.layers(), position,
-                  [](const PagedBytes& layer) -> const PagedBytes& { return layer; });
+  return chunk_of(filter.layers(), position);
+}
+
+bool is_divided(const BloomFilter& filter, const encodings::Division& division) {
+  return bytes_in(filter.layers()) >= division.bytes_min;
+}
+
+bool is_divided(const CuckooFilter& filter, const encodings::Division& division) {
+  return bytes_in(filter.layers()) >= division.bytes_min;
+}
+
+bool write_recipe(encodings::RecipeWriter& out, const BloomFilter& filter) {
+  return write_chunks(out, "BF.LOADCHUNK", filter);
+}
+
+bool write_recipe(encodings::RecipeWriter& out, const CuckooFilter& filter) {
+  return write_chunks(out, "CF.LOADCHUNK", filter);
 }
 
 }  // namespace banyan::sketches

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "data/encodings/recipe.h"
 #include "data/sketches/bloom_filter.h"
 #include "data/sketches/cuckoo_filter.h"
 
@@ -28,5 +29,11 @@ struct Chunk {
 // Of one layer, at most 1 MiB.
 Chunk chunk_at(const BloomFilter& filter, std::uint64_t position);
 Chunk chunk_at(const CuckooFilter& filter, std::uint64_t position);
+
+// See data/encodings/recipe.h. Pages of zeros are left out.
+bool is_divided(const BloomFilter& filter, const encodings::Division& division);
+bool is_divided(const CuckooFilter& filter, const encodings::Division& division);
+bool write_recipe(encodings::RecipeWriter& out, const BloomFilter& filter);
+bool write_recipe(encodings::RecipeWriter& out, const CuckooFilter& filter);
 
 }  // namespace banyan::sketches

@@ -29,48 +29,202 @@ std::string heap_records(const TopK& top) {
   return records;
 }
 
+// Reads the arrays of a filter, each in many steps. The filter reads what lies between them.
 template <class Filter>
-Result<Filter> checked(const FigureReader& in, std::optional<Filter> filter) {
-  if (!filter) return in.corrupt(kBadFigures);
-  return *std::move(filter);
-}
-
-Result<BloomFilter::Layer> read_layer(FigureReader& in, std::uint64_t version) {
-  BloomFilter::Figures figures;
-  TRY_DO(in.number_into(figures.capacity));
-  TRY(figures.error_rate, in.real());
-  TRY_DO(in.number_into(figures.hashes));
-  TRY(figures.bits_per_item, in.real());
-  if (version > 0) {
-    TRY_DO(in.number_into(figures.bits));
-    TRY_DO(in.number_into(figures.bits_log2));
-  } else {
-    constexpr double kBitsMax = double{PagedBytes::kBytesMax} * 8;
-    const double bits = static_cast<double>(figures.capacity) * figures.bits_per_item;
-    if (!(bits >= 1 && bits <= kBitsMax)) return in.corrupt(kBadFigures);
-    figures.bits = static_cast<std::uint64_t>(bits);
+class FilterLoader : public encodings::FigureLoader<Filter> {
+ public:
+  Result<bool> step(FigureReader& in) final {
+    if (arrays_.empty() || filled_ == arrays_.back().size()) {
+      TRY_DO(read_figures(in));
+      return filter_.has_value();
+    }
+    TRY(const Bytes part, in.next_part());
+    arrays_.back().write(filled_, part);
+    filled_ += part.size();
+    return false;
   }
-  TRY(const Bytes bits, in.text());
-  auto layer = BloomFilter::layer(figures, bits);
-  if (!layer) return in.corrupt(kBadFigures);
-  TRY_DO(in.number_into(layer->figures.items));
-  return *std::move(layer);
-}
+  Filter take() final { return *std::move(filter_); }
+  std::size_t forget() final {
+    if (arrays_.empty() || filter_) return 0;
+    PagedBytes& array = arrays_.back();
+    const std::size_t bytes = std::exchange(array, PagedBytes(array.size())).memory_bytes();
+    return bytes - array.memory_bytes();
+  }
 
-// Places that are not used have a count of 0, and may stand anywhere.
-Result<std::vector<TopK::Kept>> read_heap(FigureReader& in, const std::string& records) {
-  std::vector<TopK::Kept> heap;
-  for (std::size_t at = 0; at < records.size(); at += kHeapRecordBytes) {
+ protected:
+  // Reads the figures up to the next array and calls begin_array(), or the last ones and finish().
+  virtual Result<> read_figures(FigureReader& in) = 0;
+
+  Result<> begin_array(FigureReader& in) {
+    TRY(const std::uint64_t size, in.begin_parts());
+    if (size == 0 || size > PagedBytes::kBytesMax) return in.corrupt(kBadFigures);
+    arrays_.emplace_back(size);
+    filled_ = 0;
+    return {};
+  }
+  Result<> finish(const FigureReader& in, std::optional<Filter> filter) {
+    if (!filter) return in.corrupt(kBadFigures);
+    filter_ = std::move(filter);
+    return {};
+  }
+  std::vector<PagedBytes>& arrays() { return arrays_; }
+
+ private:
+  std::vector<PagedBytes> arrays_;
+  std::size_t filled_ = 0;  // of the last array
+  std::optional<Filter> filter_;
+};
+
+class BloomLoader final : public FilterLoader<BloomFilter> {
+ public:
+  explicit BloomLoader(std::uint64_t version) : version_(version) {}
+
+ private:
+  Result<> read_figures(FigureReader& in) override {
+    if (!count_) return read_head(in);
+    if (!arrays().empty()) return end_layer(in);
+    if (layers_.size() < *count_) return begin_layer(in);
+    return finish(in, BloomFilter::from_layers(options_, growth_, std::move(layers_)));
+  }
+  Result<> read_head(FigureReader& in) {
+    TRY_DO(in.number());  // the number of items: that of each layer follows
+    TRY(const std::uint64_t count, in.number());
+    if (version_ >= 2) TRY_DO(in.number_into(options_));
+    if (version_ >= 4) TRY_DO(in.number_into(growth_));
+    count_ = count;
+    return {};
+  }
+  Result<> begin_layer(FigureReader& in) {
+    figures_ = {};
+    TRY_DO(in.number_into(figures_.capacity));
+    TRY(figures_.error_rate, in.real());
+    TRY_DO(in.number_into(figures_.hashes));
+    TRY(figures_.bits_per_item, in.real());
+    if (version_ > 0) {
+      TRY_DO(in.number_into(figures_.bits));
+      TRY_DO(in.number_into(figures_.bits_log2));
+    } else {
+      constexpr double kBitsMax = double{PagedBytes::kBytesMax} * 8;
+      const double bits = static_cast<double>(figures_.capacity) * figures_.bits_per_item;
+      if (!(bits >= 1 && bits <= kBitsMax)) return in.corrupt(kBadFigures);
+      figures_.bits = static_cast<std::uint64_t>(bits);
+    }
+    return begin_array(in);
+  }
+  Result<> end_layer(FigureReader& in) {
+    TRY_DO(in.number_into(figures_.items));
+    auto layer = BloomFilter::layer(figures_, arrays().back().size());
+    if (!layer) return in.corrupt(kBadFigures);
+    layer->bits = std::move(arrays().back());
+    arrays().clear();
+    layers_.push_back(*std::move(layer));
+    return {};
+  }
+
+  const std::uint64_t version_;
+  std::optional<std::uint64_t> count_;  // of the layers
+  std::uint32_t options_ = 0, growth_ = 2;
+  BloomFilter::Figures figures_;
+  std::vector<BloomFilter::Layer> layers_;
+};
+
+class CuckooLoader final : public FilterLoader<CuckooFilter> {
+ public:
+  explicit CuckooLoader(std::uint64_t version) : is_old_(version < 4) {}
+
+ private:
+  Result<> read_figures(FigureReader& in) override {
+    if (!count_) return read_head(in);
+    if (arrays().size() == *count_)
+      return finish(in, CuckooFilter::from_layers(options_, counters_, std::move(arrays())));
+    if (!is_old_) TRY_DO(in.number_into(buckets_));
+    TRY_DO(begin_array(in));
+    const std::size_t slots = arrays().back().size();
+    if (options_.bucket_size == 0 || slots % options_.bucket_size != 0 ||
+        slots / options_.bucket_size != buckets_)
+      return in.corrupt(kBadFigures);
+    return {};
+  }
+  Result<> read_head(FigureReader& in) {
+    TRY(const std::uint64_t count, in.number());
+    TRY(buckets_, in.number());
+    TRY_DO(in.number_into(counters_.items));
+    if (!is_old_) {
+      TRY_DO(in.number_into(counters_.deleted));
+      TRY_DO(in.number_into(options_.bucket_size));
+      TRY_DO(in.number_into(options_.iterations));
+      TRY_DO(in.number_into(options_.expansion));
+    }
+    count_ = count;
+    return {};
+  }
+
+  const bool is_old_;
+  std::optional<std::uint64_t> count_;  // of the layers
+  std::uint64_t buckets_ = 0;
+  CuckooFilter::Counters counters_;
+  CuckooFilter::Options options_;
+};
+
+class SketchLoader final : public FilterLoader<CountMinSketch> {
+  Result<> read_figures(FigureReader& in) override {
+    if (arrays().empty()) {
+      TRY(width_, in.number());
+      TRY(depth_, in.number());
+      TRY(count_, in.number());
+      return begin_array(in);
+    }
+    auto sketch = CountMinSketch::make(width_, depth_);
+    if (!sketch || arrays()[0].size() != sketch->counters().size()) return in.corrupt(kBadFigures);
+    sketch->load(count_, std::move(arrays()[0]));
+    return finish(in, std::move(sketch));
+  }
+
+  std::uint64_t width_ = 0, depth_ = 0, count_ = 0;
+};
+
+class TopKLoader final : public FilterLoader<TopK> {
+  Result<> read_figures(FigureReader& in) override {
+    if (arrays().empty()) {
+      TRY_DO(in.number_into(options_.k));
+      TRY_DO(in.number_into(options_.width));
+      TRY_DO(in.number_into(options_.depth));
+      TRY(options_.decay, in.real());
+      return begin_array(in);
+    }
+    if (!top_) return read_records(in);
+    if (next_record_ < records_.size()) return read_item(in);
+    top_->load(std::move(arrays()[0]), std::move(heap_),
+               load<std::uint64_t>(records_.data() + kRandomStateAt));
+    return finish(in, std::move(top_));
+  }
+  Result<> read_records(FigureReader& in) {
+    TRY(records_, in.text());
+    top_ = TopK::make(options_);
+    const bool is_decay = options_.decay > 0 && options_.decay <= 1;
+    if (!top_ || !is_decay || options_.k == 0 || arrays()[0].size() != top_->cells().size() ||
+        records_.size() != options_.k * kHeapRecordBytes)
+      return in.corrupt(kBadFigures);
+    return {};
+  }
+  // Places that are not used have a count of 0, and may stand anywhere.
+  Result<> read_item(FigureReader& in) {
     TRY(const Bytes item, in.text());
     if (item.empty() || item.back() != '\0')
       return in.corrupt("an item lacks its terminating zero byte");
-    const auto count = load<std::uint32_t>(records.data() + at + kHeapCountAt);
-    if (count == 0) continue;
+    const auto count = load<std::uint32_t>(records_.data() + next_record_ + kHeapCountAt);
+    next_record_ += kHeapRecordBytes;
     const Bytes text = item.substr(0, item.size() - 1);
-    heap.push_back({TopK::fingerprint_of(text), count, std::string(text)});
+    if (count != 0) heap_.push_back({TopK::fingerprint_of(text), count, std::string(text)});
+    return {};
   }
-  return heap;
-}
+
+  TopK::Options options_;
+  std::optional<TopK> top_;
+  std::string records_;
+  std::size_t next_record_ = 0;
+  std::vector<TopK::Kept> heap_;
+};
 
 }  // namespace
 
@@ -123,75 +277,18 @@ void save(FigureWriter& out, const TopK& top) {
     out.text([&] { return (i < top.heap().size() ? top.heap()[i].item : "") + '\0'; });
 }
 
-Result<BloomFilter> load_bloom(FigureReader& in, std::uint64_t version) {
-  TRY_DO(in.number());  // the number of items: that of each layer follows
-  TRY(std::uint64_t left, in.number());
-  std::uint32_t options = 0, growth = 2;
-  if (version >= 2) TRY_DO(in.number_into(options));
-  if (version >= 4) TRY_DO(in.number_into(growth));
-  std::vector<BloomFilter::Layer> layers;
-  for (; left > 0; --left) {
-    TRY(BloomFilter::Layer layer, read_layer(in, version));
-    layers.push_back(std::move(layer));
-  }
-  return checked(in, BloomFilter::from_layers(options, growth, std::move(layers)));
+encodings::LoaderOf<BloomFilter> bloom_loader(std::uint64_t version) {
+  return std::make_unique<BloomLoader>(version);
 }
 
-Result<CuckooFilter> load_cuckoo(FigureReader& in, std::uint64_t version) {
-  const bool is_old = version < 4;
-  TRY(std::uint64_t left, in.number());
-  TRY(std::uint64_t buckets, in.number());
-  CuckooFilter::Counters counters;
-  CuckooFilter::Options options;
-  TRY_DO(in.number_into(counters.items));
-  if (!is_old) {
-    TRY_DO(in.number_into(counters.deleted));
-    TRY_DO(in.number_into(options.bucket_size));
-    TRY_DO(in.number_into(options.iterations));
-    TRY_DO(in.number_into(options.expansion));
-  }
-  std::vector<PagedBytes> layers;
-  for (; left > 0; --left) {
-    if (!is_old) TRY_DO(in.number_into(buckets));
-    TRY(const Bytes slots, in.text());
-    if (options.bucket_size == 0 || slots.size() % options.bucket_size != 0 ||
-        slots.size() / options.bucket_size != buckets || slots.size() > PagedBytes::kBytesMax)
-      return in.corrupt(kBadFigures);
-    layers.emplace_back(slots);
-  }
-  return checked(in, CuckooFilter::from_layers(options, counters, std::move(layers)));
+encodings::LoaderOf<CuckooFilter> cuckoo_loader(std::uint64_t version) {
+  return std::make_unique<CuckooLoader>(version);
 }
 
-Result<CountMinSketch> load_sketch(FigureReader& in, std::uint64_t) {
-  TRY(const std::uint64_t width, in.number());
-  TRY(const std::uint64_t depth, in.number());
-  TRY(const std::uint64_t count, in.number());
-  TRY(const Bytes counters, in.text());
-  auto sketch = CountMinSketch::make(width, depth);
-  if (!sketch || counters.empty() || counters.size() != sketch->counters().size())
-    return in.corrupt(kBadFigures);
-  sketch->load(count, counters);
-  return *std::move(sketch);
+encodings::LoaderOf<CountMinSketch> sketch_loader(std::uint64_t) {
+  return std::make_unique<SketchLoader>();
 }
 
-Result<TopK> load_top_k(FigureReader& in, std::uint64_t) {
-  TopK::Options options;
-  TRY_DO(in.number_into(options.k));
-  TRY_DO(in.number_into(options.width));
-  TRY_DO(in.number_into(options.depth));
-  TRY(options.decay, in.real());
-  TRY(const Bytes view, in.text());
-  const std::string cells(view);
-  auto top = TopK::make(options);
-  const bool is_decay = options.decay > 0 && options.decay <= 1;
-  if (!top || !is_decay || options.k == 0 || cells.empty() || cells.size() != top->cells().size())
-    return in.corrupt(kBadFigures);
-  TRY(const Bytes heap_view, in.text());
-  const std::string records(heap_view);
-  if (records.size() != options.k * kHeapRecordBytes) return in.corrupt(kBadFigures);
-  TRY(std::vector<TopK::Kept> heap, read_heap(in, records));
-  top->load(cells, std::move(heap), load<std::uint64_t>(records.data() + kRandomStateAt));
-  return *std::move(top);
-}
+encodings::LoaderOf<TopK> top_k_loader(std::uint64_t) { return std::make_unique<TopKLoader>(); }
 
 }  // namespace banyan::sketches

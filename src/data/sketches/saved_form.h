@@ -2,7 +2,7 @@
 // format of module values is around it (data/persist/value_module.h).
 //
 // Threads   None.
-// Failure   The functions that load check every figure: corrupt, or what the reader says.
+// Failure   The loaders check every figure: corrupt, or what the reader says.
 #pragma once
 
 #include "data/encodings/figures.h"
@@ -22,9 +22,9 @@ void save(FigureWriter& out, const CountMinSketch& sketch);
 void save(FigureWriter& out, const TopK& top);
 
 // `version` is that of the encoding: up to 4 for the first two, 0 for the others.
-Result<BloomFilter> load_bloom(FigureReader& in, std::uint64_t version);
-Result<CuckooFilter> load_cuckoo(FigureReader& in, std::uint64_t version);
-Result<CountMinSketch> load_sketch(FigureReader& in, std::uint64_t version);
-Result<TopK> load_top_k(FigureReader& in, std::uint64_t version);
+encodings::LoaderOf<BloomFilter> bloom_loader(std::uint64_t version);
+encodings::LoaderOf<CuckooFilter> cuckoo_loader(std::uint64_t version);
+encodings::LoaderOf<CountMinSketch> sketch_loader(std::uint64_t version);
+encodings::LoaderOf<TopK> top_k_loader(std::uint64_t version);
 
 }  // namespace banyan::sketches

@@ -134,9 +134,9 @@ void TopK::rise(std::size_t at) {
     std::swap(heap_[at], heap_[(at - 1) / 2]);
 }
 
-void TopK::load(Bytes cells, std::vector<Kept> heap, std::uint64_t random_state) {
+void TopK::load(PagedBytes cells, std::vector<Kept> heap, std::uint64_t random_state) {
   CHECK(cells.size() == cells_.size() && heap.size() <= options_.k);
-  cells_.write(0, cells);
+  cells_ = std::move(cells);
   heap_ = std::move(heap);
   for (std::size_t at = heap_.size() / 2; at-- > 0;) sink(at);  // a heap stays as it is
   random_state_ = random_state;

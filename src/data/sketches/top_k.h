@@ -54,7 +54,7 @@ class TopK : public Lender<TopK> {
   std::uint64_t random_state() const { return random_state_; }
   static std::uint32_t fingerprint_of(Bytes item);
   // As a file has them. Requires: bytes for all cells, no more than k items.
-  void load(Bytes cells, std::vector<Kept> heap, std::uint64_t random_state);
+  void load(PagedBytes cells, std::vector<Kept> heap, std::uint64_t random_state);
 
   std::size_t memory_bytes() const;
   std::size_t reserved_bytes() const { return cells_.size(); }

@@ -33,7 +33,7 @@ struct LargeDocument {
 class DocumentBody {
  public:
   static constexpr Type kType = Type::document;
-  static constexpr auto kLoad = documents::load_document;
+  static constexpr auto kLoader = documents::document_loader;
   static constexpr std::uint64_t kVersion = documents::kSavedVersion;
   static constexpr std::uint64_t kNewestVersion = documents::kNewestVersion;
 

@@ -4,38 +4,43 @@
 // Threads   The thread that holds the lock of the entry's partition.
 #pragma once
 
+#include "data/documents/recipe.h"
+#include "data/sketches/dump_chunks.h"
 #include "data/sketches/saved_form.h"
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
+#include "data/vector_sets/recipe.h"
 #include "data/vector_sets/saved_set.h"
 
 namespace banyan::values {
 
 // `Class` needs copy(), memory_bytes(), page_count(), loan() and share_with(), and an overload of
-// save() as in saved_form.h. `kNewest` is the version of that form which is written.
-template <class Class, auto kLoader, std::uint64_t kNewest>
+// save() as in saved_form.h. `kMakeLoader` returns a FigureLoader for a version of that form, and
+// `kNewest` is the version that is written. See also data/encodings/recipe.h.
+template <class Class, auto kMakeLoader, std::uint64_t kNewest>
 struct OpaqueClass {
   using Value = Class;
-  static constexpr auto kLoad = kLoader;
+  static constexpr auto kLoader = kMakeLoader;
   static constexpr std::uint64_t kVersion = kNewest, kNewestVersion = kNewest;
 };
 
 template <Type>
 struct ClassOf;
 template <>
-struct ClassOf<Type::bloom_filter> : OpaqueClass<sketches::BloomFilter, sketches::load_bloom, 4> {};
+struct ClassOf<Type::bloom_filter> : OpaqueClass<sketches::BloomFilter, sketches::bloom_loader, 4> {
+};
 template <>
 struct ClassOf<Type::cuckoo_filter>
-    : OpaqueClass<sketches::CuckooFilter, sketches::load_cuckoo, 4> {};
+    : OpaqueClass<sketches::CuckooFilter, sketches::cuckoo_loader, 4> {};
 template <>
 struct ClassOf<Type::count_min_sketch>
-    : OpaqueClass<sketches::CountMinSketch, sketches::load_sketch, 0> {};
+    : OpaqueClass<sketches::CountMinSketch, sketches::sketch_loader, 0> {};
 template <>
-struct ClassOf<Type::top_k> : OpaqueClass<sketches::TopK, sketches::load_top_k, 0> {};
+struct ClassOf<Type::top_k> : OpaqueClass<sketches::TopK, sketches::top_k_loader, 0> {};
 template <>
 struct ClassOf<Type::vector_set>
-    : OpaqueClass<vector_sets::VectorSet, vector_sets::load_vector_set, 0> {};
+    : OpaqueClass<vector_sets::VectorSet, vector_sets::vector_set_loader, 0> {};
 
 template <Type kOpaqueType>
 class OpaqueBody : public ClassOf<kOpaqueType> {

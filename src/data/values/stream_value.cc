@@ -78,6 +78,16 @@ void StreamValue::append(StreamId id, std::span<const Bytes> words, const Encodi
   counters_.last_id = id;
 }
 
+void StreamValue::append(StreamBlock block) {
+  StreamEntry last;
+  block.last(last);
+  counters_.last_id = last.id;
+  counters_.entries_added += block.live();
+  const bool was_empty = std::exchange(size_, size_ + block.live()) == 0;
+  blocks_.append(std::move(block));
+  if (was_empty) find_first_id();
+}
+
 bool StreamValue::erase_one(StreamId id) {
   const auto at = blocks_.floor(id);
   if (blocks_.is_end(at)) return false;

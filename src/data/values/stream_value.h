@@ -72,6 +72,8 @@ class StreamValue : public Movable<StreamValue> {
   static std::optional<StreamId> next_id(StreamId last, std::uint64_t now_ms);
   // Requires: id > last_id(); fields and values in turn, in all at most kStreamEntryBytesMax.
   void append(StreamId id, std::span<const Bytes> words, const EncodingLimits& limits);
+  // Requires: the block has live entries, and its ID is above last_id().
+  void append(StreamBlock block);
   // How many of them were there.
   std::uint64_t erase(std::span<const StreamId> ids);
   std::uint64_t trim(const StreamTrim& trim);

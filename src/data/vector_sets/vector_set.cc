@@ -242,6 +242,16 @@ void VectorSet::work(std::size_t width) const {
   core_->graph.work_now(size() == small_size_max(form()) + 1 ? size() : kLinkedAtOnce, width);
 }
 
+void VectorSet::add_links(NodeId node, unsigned level, std::span<const NodeId> others) {
+  const std::lock_guard lock(core_->mutex);
+  if (core_->has_graph) core_->graph.add_links(node, level, others);
+}
+
+void VectorSet::end_links() {
+  const std::lock_guard lock(core_->mutex);
+  if (core_->has_graph) core_->graph.end_links();
+}
+
 void VectorSet::take_links(const vectors::Linker::SavedLists& lists,
                            std::span<const NodeId> nodes) {
   core_->graph.take_links(lists, nodes);

@@ -80,6 +80,9 @@ class VectorSet {
   // Links a few of the waiting elements, and continues to unlink the removed ones. That changes no
   // element, so it is not a write.
   void work(std::size_t width = kDefaultBuildWidth) const;
+  // See Graph::add_links() and end_links(). A small set ignores them.
+  void add_links(NodeId node, unsigned level, std::span<const NodeId> others);
+  void end_links();
   // See Graph::take_links().
   void take_links(const vectors::Linker::SavedLists& lists, std::span<const NodeId> nodes);
 

@@ -229,6 +229,28 @@ void Graph::work_now(std::size_t count, std::size_t width) {
   take_results(kErasedAtOnce);
 }
 
+void Graph::add_links(NodeId node, unsigned level, std::span<const NodeId> others) {
+  const auto count_as_linked = [this](NodeId each) {
+    if (is_linked_[each]) return;
+    stop_waiting(each);
+    mark_linked(each);
+    linker_.know(each);
+  };
+  if (level > nodes_.head(node).level) return;
+  for (const NodeId other : others) prefetch_line(&nodes_.head(other));
+  for (const NodeId other : others) {
+    if (other == node || level > nodes_.head(other).level) continue;
+    count_as_linked(node);
+    count_as_linked(other);
+    linker_.restore_link(node, level, other);
+  }
+}
+
+void Graph::end_links() {
+  if (waiting_.empty()) waiting_ = std::vector<NodeId>();
+  linker_.end_restoring();
+}
+
 void Graph::take_links(const Linker::SavedLists& lists, std::span<const NodeId> nodes) {
   for (const NodeId node : nodes) {
     stop_waiting(node);

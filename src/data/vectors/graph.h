@@ -55,6 +55,11 @@ class Graph : public std::enable_shared_from_this<Graph> {
   void work_now(std::size_t count, std::size_t width);
   void take_links(const Linker::SavedLists& lists, std::span<const NodeId> nodes);
 
+  // These are for such an owner too, if it learns the links of another graph a few at a time. The
+  // nodes must be live. Links for which a list has no room, or a node no level, are left out.
+  void add_links(NodeId node, unsigned level, std::span<const NodeId> others);
+  void end_links();
+
   // Nodes that are added between these two calls take their links from the saved graph. The first
   // call does nothing unless the graph is empty.
   void begin_loading(std::shared_ptr<SavedGraph> saved);

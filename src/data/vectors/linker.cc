@@ -223,6 +223,24 @@ std::vector<NodeId> Linker::restore(const SavedLists& lists) {
   return weak;
 }
 
+void Linker::restore_link(NodeId from, unsigned level, NodeId to) {
+  for (Link& link : nodes_.list(from, level)) {
+    const NodeId present = link.load(std::memory_order_relaxed);
+    if (present == to) return;
+    if (present != kNoNode) continue;
+    link.store(to, std::memory_order_release);
+    nodes_.head(to).incoming += level == 0 ? 1 : 0;
+    NodeId best = entry.load(std::memory_order_relaxed);
+    consider_as_entry(from, best);
+    return entry.store(best, std::memory_order_release);
+  }
+}
+
+// A sweep is followed by an audit anyway.
+void Linker::end_restoring() {
+  if (phase_ == Phase::none || phase_ == Phase::auditing) begin_audit();
+}
+
 void Linker::begin_sweep(std::vector<NodeId> doomed) {
   CHECK(!is_tidying() && doomed_.empty());
   doomed_ = std::move(doomed);

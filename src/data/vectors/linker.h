@@ -35,6 +35,9 @@ class Linker {
   // Gives nodes their saved links, and begins an audit. Returns those that have lost too many.
   using SavedLists = std::function<void(const SavedGraph::Visit&)>;
   std::vector<NodeId> restore(const SavedLists& lists);
+  // The same for one link at a time, if its list has room.
+  void restore_link(NodeId from, unsigned level, NodeId to);
+  void end_restoring();
   // Appends all nodes that this audit cannot reach, without waiting for tidy().
   void add_unreached(std::vector<NodeId>& nodes);
 

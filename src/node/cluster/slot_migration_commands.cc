@@ -113,10 +113,12 @@ Result<> begin_migration(Call& call, ClusterDriver& driver) {
   for (std::size_t word = 5; word < call.size(); word += 2)
     TRY_DO(add_range(call, word, migration.slots));
   if (call.session.kind != SessionKind::normal) return fail(Errc::syntax);
-  TRY_DO(driver.slot_migrations().target().begin(call.session.id, std::move(migration)));
+  TRY(const bool is_for_banyan,
+      driver.slot_migrations().target().begin(call.session.id, std::move(migration)));
   call.session.imports_slots = true;
   dispatch::state_of(call.session).is_paced = true;  // with a state, each command is judged
-  call.reply.ok();
+  call.reply.simple(is_for_banyan ? cluster::slot_migration::kAcceptedByBanyanAlone
+                                  : cluster::slot_migration::kAcceptedWithChecksum);
   return {};
 }
 
@@ -310,11 +312,13 @@ Result<> cluster_sync_slots(Call& call, ClusterDriver& driver) {
     call.reply.ok();
     return {};
   }
-  const bool wants_digest = call.is(2, "digest");
+  const bool is_checksum = call.is(2, "checksum"),
+             wants_digest = is_checksum || call.is(2, "digest");
   if (!wants_digest && !call.is(2, "serve")) return fail(Errc::syntax);
   if (!call.session.imports_slots) return fail("This connection has no slot migration in progress");
   TRY(const DeferredReply held, defer_reply(call));
-  return wants_digest ? target.send_digest(client, held) : target.tell_when_served(client, held);
+  return wants_digest ? target.send_digest(client, is_checksum, held)
+                      : target.tell_when_served(client, held);
 }
 
 }  // namespace banyan::node

@@ -31,7 +31,7 @@ void SlotRescue::begin() {
   node_.main_worker().alone(
       [&] { walk_ = std::make_unique<RdbWalk>(node_, options, env.unix_ms()); });
   constexpr std::uint64_t kSerial = 0;  // of the temporary file; those of snapshots begin with 1
-  writer_ = std::make_unique<ChunkWorker<std::string>>(
+  writer_ = std::make_unique<ChunkWorker>(
       node_,
       [&env, path = folder.path_of(name_), file = std::unique_ptr<persist::RdbFileWriter>()](
           Bytes chunk, bool is_last, std::string&) mutable -> Result<> {

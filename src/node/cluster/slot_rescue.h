@@ -33,7 +33,7 @@ class SlotRescue {
   cluster::SlotSet slots_, writing_;
   AbandonedWalks abandoned_;
   std::unique_ptr<RdbWalk> walk_;
-  std::unique_ptr<ChunkWorker<std::string>> writer_;
+  std::unique_ptr<ChunkWorker> writer_;
   std::string name_;
   Instant rests_until_{};
 };

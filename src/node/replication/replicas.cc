@@ -74,9 +74,9 @@ std::vector<replication::Extension> Replicas::extensions() const {
     if (const replication::Extension its = describe(type).capability;
         recent.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
       used.push_back(its);
-  if (!node_.settings().replication.active.name.empty() &&
+  if ((!node_.settings().replication.active.name.empty() || imports_exact_vectors_) &&
       recent.has(store::rarity_of(values::Type::vector_set)))
-    used.push_back(replication::kVectorSetsOfSites);
+    used.push_back(replication::kExactVectors);
   if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
       (recent.has(store::Rarity::stream_with_producers) ||
        recent.has(store::Rarity::stream_with_released)))
@@ -93,6 +93,18 @@ bool Replicas::can_hold(const Feed& feed, replication::Extension extension) cons
   return extension == replication::kDocuments && settings.replication.replicas_have_json &&
          !profile.capa_history &&
          (profile.version.empty() || settings.persistence.rdb_format == config::RdbFormat::valkey);
+}
+
+bool Replicas::can_all_hold(replication::Extension extension) const {
+  bool can = true;
+  for_each_feed(feeds_, [&](Feed& feed) { can = can && can_hold(feed, extension); });
+  return can;
+}
+
+void Replicas::set_imports_exact_vectors(bool imports) {
+  note_extensions();
+  imports_exact_vectors_ = imports;
+  note_extensions();
 }
 
 void Replicas::check_extensions(Feed& feed, std::span<const replication::Extension> used) {

@@ -36,6 +36,8 @@ class Replicas {
 
   // The extensions that our data use now, or have used since the last tick.
   std::vector<replication::Extension> extensions() const;
+  bool can_all_hold(replication::Extension extension) const;
+  void set_imports_exact_vectors(bool imports);
   // Ends the feed if the replica cannot hold one of them.
   void check_extensions(Feed& feed, std::span<const replication::Extension> used);
   // Replicas that were refused for that reason are listed by name, until they are in step again or
@@ -75,6 +77,7 @@ class Replicas {
   void review_refused();
 
   Node& node_;
+  bool imports_exact_vectors_ = false;
   LaggingReplicas lagging_;
   Feeds feeds_;
   std::vector<std::unique_ptr<Feed>> ended_;

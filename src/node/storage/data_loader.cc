@@ -115,11 +115,21 @@ Result<> DataLoader::on_select(std::uint64_t db) {
 
 Result<> DataLoader::on_resize(std::uint64_t, std::uint64_t) { return {}; }
 
+void DataLoader::ask_whether_to_keep() {
+  if (!keeps_keys_ || std::exchange(keeps_keys_, nullptr)(used_bytes_)) [[likely]]
+    return;
+  maker_.only_check();
+  site_ = nullptr;
+}
+
+std::optional<persist::LargeValue::Options> DataLoader::on_large_value(Bytes) {
+  ask_whether_to_keep();
+  return maker_.options_of_large_values();
+}
+
 Result<> DataLoader::on_key(const persist::RdbKey& key) {
-  if (++keys_seen_ == 1 && keeps_keys_ && !keeps_keys_(used_bytes_)) [[unlikely]] {
-    maker_.only_check();
-    site_ = nullptr;
-  }
+  ++keys_seen_;
+  ask_whether_to_keep();
   if (foreign_.note(database_, key) || foreign_.any()) [[unlikely]]
     return foreign_.has_enough() ? foreign_.verdict() : Result<>();
   return maker_.add(database_, key);

@@ -84,10 +84,12 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_select(std::uint64_t db) override;
   Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) override;
   Result<> on_key(const persist::RdbKey& key) override;
+  std::optional<persist::LargeValue::Options> on_large_value(Bytes key) override;
   Result<> on_function(Bytes code) override;
   Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
   Result<> on_last_key() override;
   Result<> on_end() override;
+  void ask_whether_to_keep();
 
   EntryMaker maker_;
   HistoryObserver* site_;

@@ -46,7 +46,7 @@ EntryMaker::~EntryMaker() {
 
 Result<> EntryMaker::add(std::size_t database, const persist::RdbKey& key) {
   const std::size_t size = key.key.size() + key.payload.size();
-  if (size > kRunBytes) {
+  if (size > kRunBytes || key.large != nullptr) {
     Run alone;
     alone.items.push_back({database, key});
     make(alone);
@@ -182,7 +182,6 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
     figures.expired.push_back({item.database, std::string(key.key)});
     return {};
   }
-  persist::RdbReader reader(key.payload, key.payload_offset);
   std::string remark;
   const persist::LoadOptions load{.limits = options_.limits,
                                   .now = options_.now,
@@ -191,7 +190,8 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
   const ThreadMemory thread =
       only_checks_ && options_.env != nullptr ? options_.env->thread_memory() : ThreadMemory();
   const std::int64_t before = thread.bytes();
-  TRY(store::Entry * entry, persist::load_value(reader, key.type, key.key, load));
+  TRY(store::Entry * entry, persist::load_value(key, load));
+  if (key.large != nullptr) figures.checked_bytes += key.large->forgotten_bytes();
   if (!remark.empty()) [[unlikely]]
     figures.corrected.push_back(fmt::format("{}: {}", key.key.substr(0, 128), remark));
   if (entry == nullptr) {
@@ -211,7 +211,9 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
   } else if (key.meta.idle_seconds) {
     entry->set_access(clock - static_cast<std::uint32_t>(*key.meta.idle_seconds));
   }
-  if (only_checks_) figures.checked_bytes += measured_bytes(*entry, thread, before);
+  if (only_checks_)
+    figures.checked_bytes +=
+        key.large != nullptr ? entry->memory_bytes() : measured_bytes(*entry, thread, before);
   const store::Key place = keyspace_.key(entry->key());
   run.made[place.table % kLocks].push_back({entry, item.database, place});
   return {};

@@ -9,10 +9,9 @@
 //              makes entries, too, when too many runs wait for the helpers.
 // Invariants   When finish() has returned, every key is in its table, or there was an error. Memory
 //              is bounded: at most kRunsWaitingMax runs wait, and a value larger than a run is made
-//              at once, in place.
+//              as it arrives (data/persist/large_value.h).
 // Threads      Its owner's, and the helpers, which share nothing else. finish() and the destructor
-//              wait for the run that a helper works on: about a millisecond, or as long as one big
-//              value takes.
+//              wait for the run that a helper works on, which takes about a millisecond.
 // Failure      corrupt: an invalid value, or a duplicate key. add() may report it later than for
 //              the key in question; finish() reports it at the latest.
 #pragma once
@@ -27,7 +26,7 @@
 
 #include "base/env.h"
 #include "base/yield_point.h"
-#include "data/persist/rdb_parser.h"
+#include "data/persist/large_value.h"
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
 #include "node/log/restored.h"
@@ -65,6 +64,9 @@ class EntryMaker {
   Result<> finish();
   // Before the first key: the entries are only made to check them, and no table gets any.
   void only_check() { only_checks_ = true; }
+  persist::LargeValue::Options options_of_large_values() const {
+    return {options_.limits, options_.now, options_.keep_expired, only_checks_};
+  }
 
   Content& content() { return content_; }
   struct Counts {

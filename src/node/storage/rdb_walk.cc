@@ -15,7 +15,9 @@ namespace {
 
 // A reader that does not know an encoding must find out at the beginning of the file.
 persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
-                                         persist::RdbEncoder::Options options) {
+                                         const RdbWalk::Options& walk) {
+  persist::RdbEncoder::Options options = walk.encoding;
+  if (walk.format != nullptr) return {.checksum = false};
   for (unsigned i = 0; i < keyspace.database_count(); ++i)
     if (keyspace.database(i).has_expiring_fields())
       options.version = options.format == config::RdbFormat::valkey
@@ -37,13 +39,18 @@ RdbWalk::RdbWalk(Node& node, const Options& options, UnixMs now)
       losses_seen_(spool_.losses()),
       options_(options),
       now_(now),
-      encoder_(ends_, encoding_of(keyspace_, options.encoding)),
+      encoder_(ends_, encoding_of(keyspace_, options)),
       open_chunk_(keyspace_.snapshots().memory(), 2 * kChunkBytes),
       announced_(keyspace_.database_count()) {
-  encoder_.begin(options.info);
-  for (const std::string& library : options.functions) encoder_.function(library);
-  for (const auto& [database, catalog] : node.search().catalogs())
-    if (options.with_keys) encoder_.aux(persist::aux_of_indexes(database), catalog);
+  if (options.format != nullptr) {
+    options_.info.site_state = nullptr;
+    options.format->begin(ends_);
+  } else {
+    encoder_.begin(options.info);
+    for (const std::string& library : options.functions) encoder_.function(library);
+    for (const auto& [database, catalog] : node.search().catalogs())
+      if (options.with_keys) encoder_.aux(persist::aux_of_indexes(database), catalog);
+  }
   walk_ = keyspace_.begin_walk(*this, options.only);
   keys_total_ = walk_->keys_total();
 }
@@ -77,19 +84,22 @@ void RdbWalk::lose(Error error) {
 
 void RdbWalk::select(std::string& out, unsigned database) {
   CHECK(database < announced_.size());
+  database_ = static_cast<int>(database);
+  if (options_.format != nullptr) return options_.format->select(out, database);
   persist::append_select_db(out, database);
   if (!announced_[database]) {
     const store::TableSet& tables = keyspace_.database(database);
     persist::append_resize_db(out, tables.size(), tables.expiring_count());
     announced_[database] = true;
   }
-  database_ = static_cast<int>(database);
 }
 
 [[gnu::always_inline]] inline void RdbWalk::begin_entry(std::string& out, unsigned database,
                                                         const store::Entry& entry) {
   if (database_ != static_cast<int>(database)) [[unlikely]]
     select(out, database);
+  if (options_.format != nullptr) [[unlikely]]
+    return;
   persist::RdbKeyMeta meta;
   if (entry.has_expiry()) meta.expires_at = entry.expiry();
   if (options_.with_access) {
@@ -131,8 +141,10 @@ bool RdbWalk::on_entry(unsigned database, store::Entry& entry, std::size_t& work
                                                   std::size_t& work) const {
   const std::size_t piece = std::min(work, kChunkBytes);
   progress.work = piece;
-  const bool is_through = persist::append_value(
-      out, entry, {options_.encoding.compression, options_.encoding.format}, progress);
+  const persist::ValueForm form{options_.encoding.compression, options_.encoding.format};
+  const bool is_through = options_.format != nullptr
+                              ? options_.format->append(out, entry, progress)
+                              : persist::append_value(out, entry, form, progress);
   DCHECK(progress.work <= piece);
   work -= piece - progress.work;
   return is_through;
@@ -193,7 +205,9 @@ bool RdbWalk::write_site_state() {
 // Writes the next piece of a graph of vectors, as it is now and not as it was at the cut. Returns
 // false if there is nothing left to write.
 bool RdbWalk::write_graphs() {
-  if (!options_.with_keys || options_.only != nullptr || targets_.empty()) return false;
+  if (!options_.with_keys || options_.format != nullptr || options_.only != nullptr ||
+      targets_.empty())
+    return false;
   for (; graphs_database_ < announced_.size(); ++graphs_database_, graph_writer_ = {}) {
     const search::Indexes* const indexes =
         search::Indexes::of(keyspace_.database(graphs_database_));
@@ -333,7 +347,7 @@ void RdbWalk::finish(Worker& worker) {
   walk_->locked([&] { CHECK(targets_.empty() || !outcome_ || walk_->keys_done() == keys_total_); });
   while (hand_out(true)) {
   }
-  encoder_.end();
+  options_.format != nullptr ? options_.format->end(ends_) : encoder_.end();
   give_encoded();
   worker.alone([&] {
     keyspace_.snapshots().finish(walk_);

@@ -34,6 +34,7 @@
 #include <string>
 #include <vector>
 
+#include "data/persist/entry_format.h"
 #include "data/persist/rdb_encoder.h"
 #include "data/store/entry_reader.h"
 #include "data/store/snapshot.h"
@@ -67,6 +68,8 @@ class RdbWalk final : private store::SnapshotSink {
     bool with_keys = true;     // false: a replica wants only the functions
     store::TableChoice only{};
     std::vector<std::string> functions{};  // the texts of the libraries
+    // If this is set, it makes the whole stream, and `encoding` has no effect.
+    std::shared_ptr<persist::EntryFormat> format{};
   };
   // Requires: the caller is alone on the node (this is the cut).
   RdbWalk(Node& node, const Options& options, UnixMs now);

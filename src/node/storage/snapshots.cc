@@ -1,10 +1,10 @@
 #include "node/storage/snapshots.h"
 
 #include "data/persist/aof_record.h"
-#include "data/persist/rdb_to_commands.h"
 #include "node/clients/all_workers.h"
 #include "node/clients/pause.h"
 #include "node/node.h"
+#include "node/storage/command_format.h"
 #include "node/storage/transit.h"
 
 namespace banyan::node {
@@ -16,35 +16,11 @@ constexpr Duration kSlice = 150us;
 constexpr Duration kRest = 2 * kSlice;
 }  // namespace
 
-// The file, and the conversion of the stream on its way there.
-class Snapshots::Output {
- public:
-  // `head`: the text before the commands.
-  Output(std::unique_ptr<persist::RdbFileWriter> file, bool as_commands, std::string head)
-      : file_(std::move(file)), commands_(std::move(head)) {
-    if (as_commands) converter_ = std::make_unique<persist::RdbToCommands>();
-  }
-  Result<> append(Bytes chunk) {
-    if (converter_ == nullptr) return file_->append(chunk);
-    TRY_DO(converter_->convert(chunk, commands_));
-    TRY_DO(file_->append(commands_));
-    commands_.clear();
-    return {};
-  }
-  Result<> commit() { return file_->commit(); }
-  std::uint64_t bytes_written() const { return file_->bytes_written(); }
-
- private:
-  std::unique_ptr<persist::RdbFileWriter> file_;
-  std::unique_ptr<persist::RdbToCommands> converter_;
-  std::string commands_;
-};
-
 // Writes the chunks to the file. The state that the background thread uses outlives the target,
 // because a save may be cancelled, or the node destroyed, during a write.
 class Snapshots::FileTarget final : public RdbTarget {
  public:
-  FileTarget(Snapshots& owner, Loop& loop, std::unique_ptr<Output> writer)
+  FileTarget(Snapshots& owner, Loop& loop, std::unique_ptr<persist::RdbFileWriter> writer)
       : owner_(owner), loop_(loop), shared_(std::make_shared<Shared>(owner.node_)) {
     shared_->writer = std::move(writer);
     shared_->committing = owner.committing_;
@@ -99,8 +75,8 @@ class Snapshots::FileTarget final : public RdbTarget {
  private:
   struct Shared {
     explicit Shared(Node& node) : charge(node.keyspace().snapshots().memory()) {}
-    store::Charge charge;            // what the writer holds
-    std::unique_ptr<Output> writer;  // the background thread's
+    store::Charge charge;                            // what the writer holds
+    std::unique_ptr<persist::RdbFileWriter> writer;  // the background thread's
     Result<> result;
     std::int64_t bytes = 0;
     std::shared_ptr<std::mutex> committing;
@@ -150,7 +126,8 @@ RdbWalk::Options Snapshots::options() const {
   return options;
 }
 
-void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content> content) {
+void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content> content,
+                      bool as_commands) {
   const UnixMs now = node_.env().unix_ms();
   delay_.forget();
   node_.main_worker().alone([&] {
@@ -160,6 +137,12 @@ void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content
       walk_options.encoding.format = content->format;
       if (content->is_compressed_later)
         walk_options.encoding.compression = persist::Compression::off;
+    }
+    if (as_commands) {
+      const bool has_time = node_.settings().persistence.aof_timestamps;
+      walk_options.format = std::make_shared<CommandFormat>(
+          node_, walk_options, encodings::Division(),
+          has_time ? fmt::format("{}{}\r\n", persist::kAofTimeMark, now / 1000) : "");
     }
     walk_ = std::make_unique<RdbWalk>(node_, walk_options, now);
     dirty_at_cut_ = count_changes(node_);
@@ -214,7 +197,7 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
 }
 
 // The path of a save depends on the lock that the node gets, so `file` does not name it.
-Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(Base file) {
+Result<std::unique_ptr<persist::RdbFileWriter>> Snapshots::open(Base file) {
   if (is_torn_ && kind_ != Kind::copy)
     return fail(
         "this replica has only part of a transaction or of its data, and cannot save until it has "
@@ -228,13 +211,8 @@ Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(Base file) {
   persist::RdbFileWriter::Options options;
   if (!(kind_ == Kind::base ? s.aof_incremental_fsync : s.rdb_incremental_fsync))
     options.sync_every_bytes = 0;
-  TRY(auto writer,
-      persist::RdbFileWriter::create(node_.env().files(), file.path, node_.env().process_id(),
-                                     ++files_created_, options));
-  std::string head;
-  if (s.aof_timestamps)
-    head = fmt::format("{}{}\r\n", persist::kAofTimeMark, node_.env().unix_ms() / 1000);
-  return std::make_unique<Output>(std::move(writer), file.as_commands, std::move(head));
+  return persist::RdbFileWriter::create(node_.env().files(), file.path, node_.env().process_id(),
+                                        ++files_created_, options);
 }
 
 Result<> Snapshots::start(const Base& file, Over over, const std::function<void()>& at_cut) {
@@ -251,7 +229,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
   }
   file_ = std::make_unique<FileTarget>(*this, node_.env().main_loop(), *std::move(writer));
   over_ = std::move(over);
-  begin(at_cut);
+  begin(at_cut, std::nullopt, file.as_commands);
   walk_->add_target(*file_);
   node_.wake_main();
   return {};
@@ -380,7 +358,7 @@ Result<> Snapshots::write_now(const Base& file) {
   const std::lock_guard lock(*committing_);
   // A target that writes synchronously: no client is served meanwhile.
   struct Direct final : RdbTarget {
-    std::unique_ptr<Output> writer;
+    std::unique_ptr<persist::RdbFileWriter> writer;
     Result<> result;
     void on_chunk(const Chunk& chunk) override {
       if (result) result = writer->append(*chunk);
@@ -392,7 +370,7 @@ Result<> Snapshots::write_now(const Base& file) {
     std::size_t bytes_behind() const override { return 0; }
   } target;
   TRY(target.writer, open(file));
-  begin([] {});
+  begin([] {}, std::nullopt, file.as_commands);
   walk_->add_target(target);
   while (!walk_->is_over()) {
     walk_->step(node_.main_worker(), 1s, &delay_);

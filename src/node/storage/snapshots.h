@@ -114,10 +114,10 @@ class Snapshots {
   RdbWalk::Options options() const;
   bool is_last() const;
   void note_success();
-  void begin(const std::function<void()>& at_cut, std::optional<Content> content = std::nullopt);
+  void begin(const std::function<void()>& at_cut, std::optional<Content> content,
+             bool as_commands = false);
   void end_walk();
-  class Output;
-  Result<std::unique_ptr<Output>> open(Base file);
+  Result<std::unique_ptr<persist::RdbFileWriter>> open(Base file);
   Result<> start(const Base& file, Over over, const std::function<void()>& at_cut);
   void on_file_over(bool ok, const std::string& error, std::int64_t bytes);
   void on_save_over(bool ok, const std::string& error);

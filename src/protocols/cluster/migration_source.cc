@@ -110,7 +110,8 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
   if (stage_ == Stage::preparing) {
     migration_.message.clear();
     enter(Stage::copying);
-    out.push_back(Copy{});
+    knows_checksum_ = reply.text.starts_with(kAcceptedWithChecksum);
+    out.push_back(Copy{reply.text.starts_with(kAcceptedByBanyanAlone), knows_checksum_});
   } else if (stage_ == Stage::comparing) {
     theirs_ = reply.text;
     judge_digests(now, out);
@@ -241,10 +242,10 @@ void MigrationSource::advance(const Progress& progress, const View& view, Instan
     prepare(view, out);
   } else if (stage_ == Stage::following && is_near_) {
     enter(Stage::comparing);
-    out.push_back(TakeDigest{});
+    out.push_back(TakeDigest{knows_checksum_});
   } else if (stage_ == Stage::comparing && progress.is_at_mark && !has_asked_digest_) {
     has_asked_digest_ = true;
-    ask({"CLUSTER", "SYNCSLOTS", "DIGEST"}, out);
+    ask({"CLUSTER", "SYNCSLOTS", knows_checksum_ ? "CHECKSUM" : "DIGEST"}, out);
     out.push_back(SendWrites{});
   } else if (stage_ == Stage::pausing && progress.is_at_mark) {
     confirm_last_writes(out);

@@ -33,6 +33,11 @@
 
 namespace banyan::cluster::slot_migration {
 
+// The replies to SYNCSLOTS IMPORT. The second adds that only Banyan follows the target. A target of
+// version 0.4 or earlier replies OK.
+inline constexpr Bytes kAcceptedWithChecksum = "OK checksum";
+inline constexpr Bytes kAcceptedByBanyanAlone = "OK checksum banyan";
+
 // ---- Events.
 struct Connected {};
 struct Disconnected {  // or could not be connected
@@ -68,11 +73,15 @@ struct Ask {  // behind all that was sent or collected before
   std::vector<std::string> words;
 };
 // Begin to send the keys as they are at this moment, and to collect the writes since.
-struct Copy {};
+struct Copy {
+  bool is_for_banyan = false, takes_blocks = false;  // as in data/encodings/recipe.h
+};
 // Send the collected writes, and those that follow, behind the keys.
 struct SendWrites {};
 // Take a digest of the data at this moment, and send no later writes.
-struct TakeDigest {};
+struct TakeDigest {
+  bool is_checksum = false;
+};
 // Pause the writers of this node, and send no later writes.
 struct PauseWriters {
   Duration length{};
@@ -177,8 +186,8 @@ class MigrationSource {
   bool is_served_ = false;     // by the target
   std::string ours_, theirs_;  // digests
   Replicas replicas_;
-  bool knows_custody_ = true;  // the target
-  std::int64_t copied_ = 0;    // the offset of the target's log that is to be secured
+  bool knows_custody_ = true, knows_checksum_ = false;  // the target
+  std::int64_t copied_ = 0;  // the offset of the target's log that is to be secured
   Instant active_at_{}, paused_at_{};
   int tries_ = 0;
 };

@@ -18,7 +18,7 @@ const std::vector<Extension>& all_extensions() {
     for (const values::Type type : values::kOpaqueTypes)
       if (const Extension its = describe(type).capability; std::ranges::count(found, its) == 0)
         found.push_back(its);
-    found.insert(found.end(), {kVectorSetsOfSites, kStreamsOfRedis8});
+    found.insert(found.end(), {kExactVectors, kStreamsOfRedis8});
     return found;
   }();
   return all;
@@ -32,12 +32,13 @@ Unfit explain_lack_of(Extension extension) {
         "that state";
     return {streams, streams, "it cannot hold the streams of this server"};
   }
-  if (extension == kVectorSets || extension == kVectorSetsOfSites) {
+  if (extension == kVectorSets || extension == kExactVectors) {
     const std::string sets =
         extension == kVectorSets
             ? "vector sets, which only Banyan 0.4 and Redis 8 with 'repl-rdb-channel yes' can "
               "follow"
-            : "vector sets and is an active site, so that only Banyan 0.4 can follow it";
+            : "vector sets and is an active site or imports slots, so that only Banyan 0.4 can "
+              "follow it";
     return {sets + ". SCAN 0 TYPE vectorset finds them", sets, "it cannot hold vector sets"};
   }
   std::vector<std::string_view> names, families;

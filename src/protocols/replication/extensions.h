@@ -14,8 +14,9 @@ using Extension = std::string_view;
 
 inline constexpr Extension kStreamsOfRedis8 = "rdb-14";
 inline constexpr Extension kVectorSets = "banyan-vector-sets";
-// An active site logs its vector sets in a form of its own (data/vector_sets/exact_element.h).
-inline constexpr Extension kVectorSetsOfSites = "banyan-exact-vectors";
+// An active site, and the target of a slot move, log vector sets in a form that only Banyan knows
+// (data/vector_sets/exact_element.h).
+inline constexpr Extension kExactVectors = "banyan-exact-vectors";
 inline constexpr Extension kDocuments = "banyan-json";
 // The reply to the REPLCONF that announces kDocuments. The replica learns from it that the JSON
 // writes in the stream follow our rules.

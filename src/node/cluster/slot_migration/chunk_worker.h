@@ -15,10 +15,9 @@
 
 namespace banyan::node {
 
-// An Output has a function heap_bytes(), as a string has.
-template <class Output>
 class ChunkWorker final : public RdbTarget {
  public:
+  using Output = std::string;
   // Appends to `out` the result for a chunk.
   using Work = std::move_only_function<Result<>(Bytes chunk, bool is_last, Output& out)>;
   using OnOutput = std::move_only_function<void(Result<Output> out, bool is_last)>;
@@ -42,9 +41,7 @@ class ChunkWorker final : public RdbTarget {
                                  shared->owner->on_output_(std::unexpected(error), true);
                              });
   }
-  std::size_t bytes_behind() const override { return behind_ + unsent_; }
-  // Output that waits to be sent also slows down the walk.
-  void set_unsent(std::size_t bytes) { unsent_ = bytes; }
+  std::size_t bytes_behind() const override { return behind_; }
 
  private:
   struct Shared {
@@ -82,7 +79,7 @@ class ChunkWorker final : public RdbTarget {
   std::shared_ptr<store::TransferMemory> memory_;
   std::shared_ptr<Shared> shared_;
   OnOutput on_output_;
-  std::size_t behind_ = 0, unsent_ = 0;
+  std::size_t behind_ = 0;
 };
 
 }  // namespace banyan::node

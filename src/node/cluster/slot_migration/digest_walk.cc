@@ -1,5 +1,6 @@
 #include "node/cluster/slot_migration/digest_walk.h"
 
+#include "data/persist/checksum_format.h"
 #include "data/persist/rdb_loader.h"
 #include "data/persist/values.h"
 #include "node/storage/digest.h"
@@ -26,10 +27,11 @@ class Digester final : private persist::RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_function(Bytes) override { return {}; }
   Result<> on_end() override { return {}; }
+  std::optional<persist::LargeValue::Options> on_large_value(Bytes) override {
+    return persist::LargeValue::Options();
+  }
   Result<> on_key(const persist::RdbKey& key) override {
-    persist::RdbReader reader(key.payload, key.payload_offset);
-    TRY(store::Entry * entry,
-        load_value(reader, key.type, key.key, {.limits = limits_, .keep_expired = true}));
+    TRY(store::Entry * entry, load_value(key, {.limits = limits_, .keep_expired = true}));
     if (entry == nullptr) return {};
     Digest digest;
     digest.mix(database_);
@@ -47,6 +49,23 @@ class Digester final : private persist::RdbSink {
   Digest all_;
 };
 
+ChunkWorker::Work work_for(bool is_checksum) {
+  if (!is_checksum)
+    return [digester = std::make_shared<Digester>()](Bytes chunk, bool is_last, std::string& out) {
+      return digester->take(chunk, is_last, out);
+    };
+  return [sum = std::string()](Bytes chunk, bool, std::string& out) mutable {
+    out = sum += chunk;
+    return Result<>();
+  };
+}
+
+RdbWalk::Options digest_options(const cluster::SlotSet& slots, bool is_checksum) {
+  RdbWalk::Options options = walk_options(slots);
+  if (is_checksum) options.format = std::make_shared<persist::ChecksumFormat>();
+  return options;
+}
+
 }  // namespace
 
 RdbWalk::Options walk_options(const cluster::SlotSet& slots) {
@@ -58,18 +77,15 @@ RdbWalk::Options walk_options(const cluster::SlotSet& slots) {
 }
 
 DigestWalk::DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::SlotSet& slots,
-                       Over over)
+                       bool is_checksum, Over over)
     : worker_(node.main_worker()),
       abandoned_(abandoned),
-      walk_(std::make_unique<RdbWalk>(node, walk_options(slots), worker_.loop().unix_ms())),
-      digester_(
-          node,
-          [digester = std::make_shared<Digester>()](Bytes chunk, bool is_last, std::string& out) {
-            return digester->take(chunk, is_last, out);
-          },
-          [over = std::move(over)](Result<std::string> digest, bool is_last) mutable {
-            if (is_last || !digest) std::exchange(over, [](auto) {})(std::move(digest));
-          }) {
+      walk_(std::make_unique<RdbWalk>(node, digest_options(slots, is_checksum),
+                                      worker_.loop().unix_ms())),
+      digester_(node, work_for(is_checksum),
+                [over = std::move(over)](Result<std::string> digest, bool is_last) mutable {
+                  if (is_last || !digest) std::exchange(over, [](auto) {})(std::move(digest));
+                }) {
   walk_->add_target(digester_);
 }
 

@@ -119,9 +119,9 @@ void MigrationSource::carry_out(const moving::Actions& actions) {
         overloaded{
             [&](const moving::Connect& a) { attempt_ = std::make_unique<Attempt>(*this, a.to); },
             [&](const moving::Ask& a) { ask(a); },
-            [&](const moving::Copy&) { copy(); },
+            [&](const moving::Copy& a) { copy(a); },
             [&](const moving::SendWrites&) { attempt_->stream->send_writes(); },
-            [&](const moving::TakeDigest&) { take_digest(); },
+            [&](const moving::TakeDigest& a) { take_digest(a.is_checksum); },
             [&](const moving::PauseWriters& a) { pause_writers(a.length); },
             [&](const moving::Grant&) { grant(); },
             [&](const moving::Stop&) { stop(); },
@@ -162,9 +162,12 @@ void MigrationSource::send_functions() {
                                       3, [](const resp::Value&) {});
 }
 
-void MigrationSource::copy() {
+void MigrationSource::copy(const moving::Copy& action) {
+  const encodings::Division division{.bytes_min = 256UL * 1024,
+                                     .is_for_banyan = action.is_for_banyan,
+                                     .takes_blocks = action.takes_blocks};
   send_functions();
-  attempt_->stream.emplace(node_, abandoned_, attempt_->connection, migration_.slots,
+  attempt_->stream.emplace(node_, abandoned_, attempt_->connection, migration_.slots, division,
                            [attempt = attempt_.get()](const std::string& error) {
                              attempt->tell(moving::Refused{error});
                            });
@@ -172,10 +175,10 @@ void MigrationSource::copy() {
   migration_.keys = attempt_->stream->keys();
 }
 
-void MigrationSource::take_digest() {
+void MigrationSource::take_digest(bool is_checksum) {
   worker_.alone([&] {
     attempt_->digest.emplace(
-        node_, abandoned_, migration_.slots,
+        node_, abandoned_, migration_.slots, is_checksum,
         [attempt = attempt_.get()](const Result<std::string>& digest) {
           attempt->tell(moving::Digested{digest ? *digest : digest.error().describe()});
         });

@@ -47,8 +47,8 @@ class MigrationSource {
   void ask(const cluster::slot_migration::Ask& action);
   void send_question(const cluster::slot_migration::Ask& action);
   void send_functions();
-  void copy();
-  void take_digest();
+  void copy(const cluster::slot_migration::Copy& action);
+  void take_digest(bool is_checksum);
   void pause_writers(Duration length);
   void grant();
   void stop();

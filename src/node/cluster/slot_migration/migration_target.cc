@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/active/active_site.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
@@ -31,7 +32,21 @@ void MigrationTarget::spoil() {
   for (auto& [client, incoming] : incoming_) incoming.is_spoilt = true;
 }
 
-Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration migration) {
+bool MigrationTarget::has_only_banyan() const {
+  const cluster::State& state = member_.state();
+  return std::ranges::none_of(state.nodes,
+                              [&](const auto& each) {
+                                return each.second.primary == state.id && !each.second.is_ours;
+                              }) &&
+         member_.node().replication().replicas().can_all_hold(replication::kExactVectors);
+}
+
+void MigrationTarget::tell_replicas() const {
+  member_.node().replication().replicas().set_imports_exact_vectors(
+      std::ranges::any_of(incoming_, [](const auto& each) { return each.second.is_for_banyan; }));
+}
+
+Result<bool> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration migration) {
   const cluster::State& state = member_.state();
   const cluster::Node* source = state.find(migration.source);
   if (!state.self().is_primary()) return fail("The target is a replica");
@@ -63,16 +78,20 @@ Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration mig
                     full, full));
   if (is_left) return fail(Errc::custom, "TRYAGAIN The slots are still being emptied");
   migration.state = MigrationState::copying;
-  incoming_.emplace(client, Incoming{std::move(migration)});
+  const bool is_for_banyan = has_only_banyan();
+  incoming_.emplace(client,
+                    Incoming{.migration = std::move(migration), .is_for_banyan = is_for_banyan});
+  tell_replicas();
   member_.on_migrations();
-  return {};
+  return is_for_banyan;
 }
 
-Result<> MigrationTarget::send_digest(std::uint64_t client, DeferredReply held) {
+Result<> MigrationTarget::send_digest(std::uint64_t client, bool is_checksum, DeferredReply held) {
   TRY(Incoming * incoming, find(client));
   incoming->migration.state = MigrationState::comparing;
   incoming->digest = std::make_unique<DigestWalk>(
-      member_.node(), abandoned_, incoming->migration.slots, [held](Result<std::string> digest) {
+      member_.node(), abandoned_, incoming->migration.slots, is_checksum,
+      [held](Result<std::string> digest) {
         answer(held, [digest = std::move(digest)](resp::ReplyWriter& reply) {
           digest ? reply.bulk(*digest) : reply.error(digest.error());
         });
@@ -102,6 +121,7 @@ void MigrationTarget::end(std::uint64_t client) {
   const Worker::Inside inside(member_.node().main_worker());
   auto ended = incoming_.extract(client);
   if (ended.empty()) return;
+  tell_replicas();
   cluster::SlotMigration& migration = ended.mapped().migration;
   if (member_.state().expected.slots == migration.slots) (void)expect_grant(member_, {}, {});
   const bool is_ours = member_.state().self().slots.has(migration.slots.ranges().front().first);

@@ -2,7 +2,8 @@
 // to each other.
 //
 //   IMPORT name source first last ...   what this connection sends from now on is of these slots
-//   DIGEST   of what we have of them    READY   we have all    SERVE   answered when we serve them
+//   CHECKSUM or DIGEST   of what we have of them (digest_walk.h)
+//   READY   we have all    SERVE   answered when we serve them
 //   SITE state   what an active site knows of them
 //
 // Invariants   Only the source reads or writes these keys, and none of them expires. They stay only
@@ -27,9 +28,10 @@ class MigrationTarget {
   MigrationTarget(Membership& member, AbandonedWalks& abandoned, OnEnd on_end)
       : member_(member), abandoned_(abandoned), on_end_(std::move(on_end)) {}
 
-  // `client`: the connection of the source.
-  Result<> begin(std::uint64_t client, cluster::SlotMigration migration);
-  Result<> send_digest(std::uint64_t client, DeferredReply held);
+  // `client`: the connection of the source. Returns whether this shard can follow the commands that
+  // only Banyan knows.
+  Result<bool> begin(std::uint64_t client, cluster::SlotMigration migration);
+  Result<> send_digest(std::uint64_t client, bool is_checksum, DeferredReply held);
   Result<> take_site_state(std::uint64_t client, Bytes state);
   Result<> expect(std::uint64_t client);
   Result<> tell_when_served(std::uint64_t client, DeferredReply held);
@@ -46,9 +48,11 @@ class MigrationTarget {
     cluster::SlotMigration migration;
     std::unique_ptr<DigestWalk> digest{};
     std::optional<DeferredReply> waits{};  // until we serve them
-    bool is_spoilt = false;
+    bool is_spoilt = false, is_for_banyan = false;
   };
   Result<Incoming*> find(std::uint64_t client);
+  bool has_only_banyan() const;
+  void tell_replicas() const;
 
   Membership& member_;
   AbandonedWalks& abandoned_;

@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "data/persist/rdb_to_commands.h"
 #include "node/log/log_history.h"
 #include "node/storage/transit.h"
 #include "resp/request_writer.h"
@@ -20,7 +19,8 @@ constexpr std::size_t kPieceBytes = 64 * 1024;
 }  // namespace
 
 SlotStream::SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection& connection,
-                       const cluster::SlotSet& slots, OnRefused on_refused)
+                       const cluster::SlotSet& slots, const encodings::Division& division,
+                       OnRefused on_refused)
     : node_(node),
       worker_(node.main_worker()),
       spool_(node.transit().spool()),
@@ -29,25 +29,16 @@ SlotStream::SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection
       connection_(connection),
       on_refused_(std::move(on_refused)),
       filter_(node.registry(), slots),
-      delay_(worker_.loop(), node.settings().persistence.key_save_delay),
-      converter_(
-          node,
-          [rdb = std::make_shared<persist::RdbToCommands>()](Bytes chunk, bool,
-                                                             Commands& out) -> Result<> {
-            if (!chunk.empty()) TRY_DO(rdb->convert(chunk, out.text));
-            out.count = resp::count_commands(out.text);
-            return {};
-          },
-          [this](Result<Commands> commands, bool is_last) {
-            on_converted(std::move(commands), is_last);
-          }) {
+      delay_(worker_.loop(), node.settings().persistence.key_save_delay) {
   node_.log_history().keep_active(true);
   worker_.alone([&] {
-    walk_ = std::make_unique<RdbWalk>(node_, walk_options(slots), worker_.loop().unix_ms());
+    RdbWalk::Options options = walk_options(slots);
+    options.format = format_ = std::make_shared<CommandFormat>(node_, options, division);
+    walk_ = std::make_unique<RdbWalk>(node_, options, worker_.loop().unix_ms());
     reader_ = log::Reader::open(node_.log(), node_.log().next());
     node_.log().forget_database();  // what the filter reads first says which it is for
   });
-  walk_->add_target(converter_);
+  walk_->add_target(*this);
   node_.wake_main();
 }
 
@@ -56,14 +47,16 @@ SlotStream::~SlotStream() {
   node_.log_history().keep_active(node_.settings().persistence.append_only);
 }
 
-void SlotStream::on_converted(Result<Commands> commands, bool is_last) {
-  if (!commands) {
-    result_ = std::unexpected(commands.error());
-  } else {
-    send(*std::move(commands));
-    flush();
-    is_copied_ = is_last;
-  }
+// A chunk may end within a command, and the walk may have begun commands for later chunks. Their
+// replies are then expected early, which is harmless because nothing else is sent in between.
+void SlotStream::on_chunk(const Chunk& chunk) {
+  const std::uint64_t begun = format_->commands();
+  send({*chunk, begun - std::exchange(commands_sent_, begun)});
+  flush();
+}
+
+void SlotStream::on_end() {
+  is_copied_ = true;
   node_.wake_main();
 }
 
@@ -102,7 +95,6 @@ bool SlotStream::step() {
   if (sends_writes_) send_collected();
   flush();
   more = more || (sends_writes_ && !collected_.empty() && connection_.unsent() < kUnsentMax);
-  converter_.set_unsent(connection_.unsent());
   if (!walk_->is_over()) more = walk_->step(worker_, kWalkSlice, &delay_) || more;
   return more;
 }

@@ -3,7 +3,7 @@
 //
 // Vocabulary   Writes are *collected* from the log while the keys are being sent. The *mark* is a
 //              position in the log behind which no writes are collected.
-// Threads      The main worker's; the walk's output is converted on the background thread.
+// Threads      The main worker's.
 // Failure      result() says why keys or writes cannot be sent.
 #pragma once
 
@@ -13,17 +13,19 @@
 #include "data/log/reader.h"
 #include "node/cluster/slot_migration/digest_walk.h"
 #include "node/cluster/slot_migration/slot_filter.h"
+#include "node/storage/command_format.h"
 #include "node/storage/key_delay.h"
 
 namespace banyan::node {
 
-class SlotStream {
+class SlotStream final : private RdbTarget {
  public:
   // `on_refused` is called for each error that the other side answers. The connection and the set
   // of slots must outlive this.
   using OnRefused = std::function<void(const std::string& error)>;
   SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection& connection,
-             const cluster::SlotSet& slots, OnRefused on_refused);
+             const cluster::SlotSet& slots, const encodings::Division& division,
+             OnRefused on_refused);
   ~SlotStream();
   SlotStream(const SlotStream&) = delete;
   SlotStream& operator=(const SlotStream&) = delete;
@@ -62,7 +64,10 @@ class SlotStream {
   bool collect();
   void close_piece();
   void send_collected();
-  void on_converted(Result<Commands> commands, bool is_last);
+  void on_chunk(const Chunk& chunk) override;
+  void on_end() override;
+  void on_failure(const Error& error) override { result_ = std::unexpected(error); }
+  std::size_t bytes_behind() const override { return connection_.unsent(); }
   void send(Commands commands);
   void flush();
 
@@ -76,7 +81,8 @@ class SlotStream {
   SlotFilter filter_;
   KeyDelay delay_;  // of the walk
   std::unique_ptr<RdbWalk> walk_;
-  ChunkWorker<Commands> converter_;
+  std::shared_ptr<CommandFormat> format_;
+  std::uint64_t commands_sent_ = 0;  // of the walk
   std::unique_ptr<log::Reader> reader_;
   std::optional<log::Offset> mark_;
   std::deque<Piece> collected_;
