@@ -33,6 +33,8 @@ class ChangeSink {
   virtual void on_snapshot_bytes(Bytes /*bytes*/) {}
   // `version` is the version of the RDB format in which the primary wrote the key.
   virtual void on_key(std::int64_t database, const persist::RdbKey& key, int version) = 0;
+  // Whether the sink wants only the value of this key, if it is large, and not its payload.
+  virtual bool wants_only_value(Bytes /*key*/) const { return false; }
   virtual void on_function(Bytes code) = 0;
   // Called for each definition of a search index in the snapshot.
   virtual void on_indexes() {}
@@ -105,6 +107,10 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   Result<> on_select(std::uint64_t db) override;
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const persist::RdbKey& key) override;
+  std::optional<persist::LargeValue::Options> on_large_value(Bytes key) override {
+    return sink_.wants_only_value(key) ? std::optional(persist::LargeValue::Options())
+                                       : std::nullopt;
+  }
   Result<> on_function(Bytes code) override;
   Result<> on_indexes(std::uint64_t, std::span<const Bytes>) override {
     sink_.on_indexes();

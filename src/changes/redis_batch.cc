@@ -122,6 +122,7 @@ void RedisBatch::add_change(const Command& command) {
     const Bytes plain[] = {"HSET", command.words[1], command.words.end()[-2], command.words.back()};
     return add_change({command.database, plain});
   }
+  removes_others_ |= use_.name.starts_with("flush") || use_.name == "swapdb";
   if (use_.sets_expiry) expiring_ = std::max(expiring_, Expiring::keys);
   if (use_.sets_field_expiry) expiring_ = Expiring::fields;
   const auto forms = client_forms(command.words);
@@ -137,9 +138,10 @@ void RedisBatch::add_change(const Command& command) {
 
 // The key is written with ordinary commands, which every version knows. A value that only a module
 // can read is passed to RESTORE unchanged.
-void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int version) {
+void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int version,
+                         Bytes purpose) {
   if (key.meta.expires_at) expiring_ = std::max(expiring_, Expiring::keys);
-  const auto entry = load_entry(key);
+  auto entry = load_entry(key);
   if (!entry) {
     std::string dump;
     persist::begin_dump(dump, key.type);
@@ -152,15 +154,23 @@ void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int 
   const std::uint32_t begin = commands_.count;
   if (*entry == nullptr || (*entry)->type() != values::Type::string)
     commands_.add({"DEL", key.key});
-  if (*entry != nullptr) {
-    if (has_expiring_fields(**entry)) expiring_ = Expiring::fields;
-    const std::size_t before = commands_.bytes.size();
-    persist::append_as_commands(commands_.bytes, **entry);
-    commands_.count +=
-        static_cast<std::uint32_t>(resp::count_commands(Bytes(commands_.bytes).substr(before)));
-    if (key.meta.expires_at)
-      commands_.add({"PEXPIREAT", key.key, std::to_string(*key.meta.expires_at)});
+  if (*entry == nullptr) return mark_own(begin);
+  const bool may_vanish = has_expiring_fields(**entry);  // before it could be renamed
+  if (may_vanish) expiring_ = Expiring::fields;
+  if (!purpose.empty() && !may_vanish && !removes_others_ && LargeKey::is_large(**entry)) {
+    held_bytes_ += (*entry)->memory_bytes();
+    const LargeKey& large = large_keys_.emplace_back(database, *std::move(entry), purpose);
+    commands_.add({"RENAME", large.temporary(), key.key}).add({"PERSIST", key.key});
+  } else {
+    persist::ValueProgress progress;
+    do {
+      progress.work = kDivisionForAnyServer.bytes_min / 2;
+    } while (!persist::append_as_commands(commands_.bytes, **entry, key.key,
+                                          {kDivisionForAnyServer}, progress));
+    commands_.count += static_cast<std::uint32_t>(progress.commands);
   }
+  if (key.meta.expires_at)
+    commands_.add({"PEXPIREAT", key.key, std::to_string(*key.meta.expires_at)});
   mark_own(begin);
 }
 
@@ -176,7 +186,7 @@ void RedisBatch::add_value(const Key& key, const Held& held) {
 void RedisBatch::add_comparison(Key key, Held held) {
   add_own(key.database, {"DUMP", key.key});
   add_own(key.database, {"PTTL", key.key});
-  compared_bytes_ += held.dump.size();
+  held_bytes_ += held.dump.size();
   comparisons_.push_back({commands_.count - 2, std::move(key), std::move(held)});
 }
 

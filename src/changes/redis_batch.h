@@ -10,10 +10,12 @@
 // Threads       None.
 #pragma once
 
+#include <deque>
 #include <set>
 
 #include "changes/changed_keys.h"
 #include "changes/held.h"
+#include "changes/large_key.h"
 #include "changes/progress.h"
 #include "changes/replies.h"
 
@@ -33,14 +35,17 @@ class RedisBatch {
       : expiring_(expiring), may_probe_(may_probe) {}
 
   void add_change(const Command& command);
-  void add_key(std::int64_t database, const persist::RdbKey& key, int version);
+  // If `purpose` is given, a large value is left to large_keys(), and the batch only renames it.
+  void add_key(std::int64_t database, const persist::RdbKey& key, int version, Bytes purpose = {});
   void add_value(const Key& key, const Held& held);
   void add_comparison(Key key, Held held);
   // Adds a command that does not come from the source's stream.
   void add_own(std::int64_t database, std::initializer_list<Bytes> words);
 
   const Questions& commands() const { return commands_; }
-  std::size_t size() const { return commands_.bytes.size() + compared_bytes_; }
+  std::size_t size() const { return commands_.bytes.size() + held_bytes_; }
+  // These must be built before the commands run.
+  std::deque<LargeKey>& large_keys() { return large_keys_; }
   // The highest database that the batch selects.
   std::int64_t last_database() const { return last_database_; }
   Expiring expiring() const { return expiring_; }
@@ -74,8 +79,10 @@ class RedisBatch {
   // The ranges of commands that are not changes of the source, each as begin and end.
   std::vector<std::pair<std::uint32_t, std::uint32_t>> own_;
   std::vector<Comparison> comparisons_;
-  std::size_t compared_bytes_ = 0;
-  bool has_pattern_ = false;  // a command reads keys that cannot be probed
+  std::deque<LargeKey> large_keys_;
+  std::size_t held_bytes_ = 0;   // of these two
+  bool removes_others_ = false;  // a command deletes or moves keys that it does not name
+  bool has_pattern_ = false;     // a command reads keys that cannot be probed
 };
 
 }  // namespace banyan::changes

@@ -62,7 +62,10 @@ void RedisOutput::clear_if_due() {
 
 void RedisOutput::add_key(Bytes, std::int64_t database, const persist::RdbKey& key, int version) {
   clear_if_due();
-  batch_.add_key(database, key, version);
+  // FLUSHALL would delete what was built before the batch.
+  const bool may_build = key.large != nullptr && !flushes_;
+  batch_.add_key(database, key, version,
+                 may_build ? fmt::format("banyan-relay-{}-{}", token_, ++keys_) : "");
 }
 
 void RedisOutput::add_function(Bytes code) {
@@ -128,6 +131,8 @@ void RedisOutput::go_on() {
     questions.add({"SELECT", std::to_string(last)}).add({"SELECT", std::to_string(home())});
     return ask(std::move(questions), &RedisOutput::on_selected);
   }
+  if (!pending_->batch.large_keys().empty())
+    return send_piece(pending_->batch.large_keys().front());
   questions.add({"MULTI"});
   if (pending_->flushes) questions.add({"FLUSHALL"});
   questions.bytes += pending_->batch.commands().bytes;
@@ -136,8 +141,35 @@ void RedisOutput::go_on() {
   ask(std::move(questions), &RedisOutput::on_sent);
 }
 
+void RedisOutput::send_piece(LargeKey& large) {
+  Questions questions;
+  questions.add({"MULTI"}).add({"SELECT", std::to_string(large.database())});
+  large.add_piece(questions);
+  questions.add({"SELECT", std::to_string(home())});
+  questions.add({"EXEC"}).add({"WATCH", key_}).add({"GET", key_});
+  ask(std::move(questions), &RedisOutput::on_piece_sent);
+}
+
+void RedisOutput::on_piece_sent(const Replies& replies) {
+  if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end())
+    return try_again({Errc::err, "the target returned an error: " + error->text});
+  if (replies.back().text != record_) return on_unexpected_record(replies.back().text);
+  LargeKey& large = pending_->batch.large_keys().front();
+  const std::span<const Value> results = replies[replies.size() - 3].items;
+  if (results.empty()) {  // see on_sent()
+    large.begin_again();
+  } else if (const Result<> taken = large.take_results(results.subspan(1)); !taken) {
+    return try_again(
+        {Errc::err, fmt::format("the target cannot take the key {}: {}",
+                                resp::quoted(large.key().substr(0, 128)), taken.error().text())});
+  }
+  if (large.is_built()) pending_->batch.large_keys().pop_front();
+  go_on();
+}
+
 void RedisOutput::ask(Questions questions, void (RedisOutput::*take)(const Replies&)) {
   const auto transfer = std::chrono::seconds(questions.bytes.size() / kBytesPerSecondMin);
+  if (pending_) pending_->long_argument = describe_long_argument(questions.bytes);
   line_.ask({.session = session_, .timeout = kTimeoutMin + transfer}, std::move(questions),
             [this, take](const Result<Replies>& replies) {
               replies ? (this->*take)(*replies) : try_again(Error(replies.error()).in("target"));
@@ -148,7 +180,10 @@ void RedisOutput::ask(Questions questions, void (RedisOutput::*take)(const Repli
 void RedisOutput::try_again(const Error& error) {
   is_watching_ = false;
   timer_ = loop_.call_after(kRetryPause, [this] { poll(); });
-  owner_.on_trouble(error);
+  if (!pending_) return owner_.on_trouble(error);
+  if (!pending_->batch.large_keys().empty()) pending_->batch.large_keys().front().begin_again();
+  owner_.on_trouble(
+      error.reworded(std::string(error.text()) + std::exchange(pending_->long_argument, {})));
 }
 
 // Checks that the target is not the source. The check is not possible if the target forbids INFO.

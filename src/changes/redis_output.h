@@ -6,7 +6,8 @@
 //               value shows whether a batch without a reply has run, and whether the target has
 //               lost data or has been written to by another relay of the same name. In the last two
 //               cases, the copy resumes from the progress in the key, as soon as the key has
-//               stopped changing.
+//               stopped changing. A large value of a snapshot is built before its batch is sent
+//               (large_key.h).
 // Invariants    A batch runs only on the state for which it was made, so no change takes effect
 //               twice or is skipped.
 // Threads       The loop's thread.
@@ -70,6 +71,7 @@ class RedisOutput final : public Output {
     std::vector<Doubt> doubts;
     bool flushes = false, is_ready = true;
     Done done;
+    std::string long_argument = {};  // of the last transaction; see describe_long_argument()
   };
 
   void clear_if_due();
@@ -81,6 +83,8 @@ class RedisOutput final : public Output {
   void on_first_poll(const std::string& record);
   void on_identified(const Replies& replies);
   void on_selected(const Replies& replies);
+  void send_piece(LargeKey& large);
+  void on_piece_sent(const Replies& replies);
   void on_sent(const Replies& replies);
   void on_delivered(std::span<const resp::Value> results);
   void on_unexpected_record(const std::string& record);
@@ -108,7 +112,7 @@ class RedisOutput final : public Output {
   // If the target was empty at the start, the shards that have written to it since.
   std::optional<std::set<std::string>> filled_by_;
   Instant rival_until_{};  // another relay is assumed to be active until then
-  std::uint64_t batches_ = 0;
+  std::uint64_t batches_ = 0, keys_ = 0;
   bool may_probe_ = true;
 
   RedisBatch batch_;

@@ -230,7 +230,8 @@ void Shard::on_key(std::int64_t database, const persist::RdbKey& key, int versio
   if (!context_.settings.filter.wants_key({database, key.key})) return;
   if (has_slots() && !tenure_.owns(topology::slot_of(key.key, tenure_.size()))) return;
   ++counters_.snapshot_keys;
-  counters_.snapshot_bytes += key.key.size() + key.payload.size();
+  counters_.snapshot_bytes +=
+      key.key.size() + (key.large != nullptr ? key.large->payload_bytes() : key.payload.size());
   context_.output.add_key(name_, database, key, version);
 }
 

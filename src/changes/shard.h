@@ -18,6 +18,7 @@
 #include "changes/follower.h"
 #include "changes/key_walk.h"
 #include "changes/lag.h"
+#include "changes/upstream_relays.h"
 #include "changes/value_queue.h"
 
 namespace banyan::changes {
@@ -90,6 +91,8 @@ class Shard final : private ChangeSink {
  private:
   void on_snapshot_begin() override;
   void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
+  // The value of a progress key is read twice.
+  bool wants_only_value(Bytes key) const override { return !key.starts_with(kProgressPrefix); }
   void on_function(Bytes code) override;
   void on_indexes() override {
     log_notice("the source has search indexes, whose definitions are not copied");

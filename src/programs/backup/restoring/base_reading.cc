@@ -43,6 +43,9 @@ class BaseSink final : public persist::RdbSink {
   Result<> on_indexes(std::uint64_t database, std::span<const Bytes> command) override {
     return passed(reader_.on_indexes(database, command));
   }
+  std::optional<persist::LargeValue::Options> on_large_value(Bytes) override {
+    return persist::LargeValue::Options();
+  }
   Result<> on_key(const persist::RdbKey& key) override {
     ++keys;
     if (const auto type = persist::foreign_type(key.type, key.payload))

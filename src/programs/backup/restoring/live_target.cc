@@ -31,15 +31,44 @@ LiveTarget::LiveTarget(const Repository& repository, Servers& servers, const Tar
       clock_(extraction.target_clock),
       written_(repository, extraction.temporary_directory) {}
 
-// A large value travels alone, because the server may close the connection over it.
+// Returns false if the value is left to RESTORE: because the user may run nothing else, because an
+// element is too long unless it is compressed, or because an index would read a document again for
+// each piece.
+Result<bool> LiveTarget::add_large_key(const Item& item, const store::Entry& entry) {
+  if (!changes::LargeKey::is_large(entry) ||
+      (entry.type() == values::Type::document && !check_.indexes().empty()))
+    return false;
+  TRY_DO(send_batch());
+  TRY_DO(await_batch());
+  if (!try_piecewise(servers_, item.key, entry.type(), options_.replaces).empty()) return false;
+  if (!options_.replaces) {
+    TRY(const std::vector<Presence> found, find_keys(servers_, {&item.key, 1}));
+    if (found[0].exists) {
+      outcome_.existing.add(kKeySubject, item.key.key);
+      return true;
+    }
+  }
+  const Servers::Answer answer = write_piecewise(servers_, item, entry, options_.replaces);
+  has_used_commands_ = true;
+  if (!answer.replies || answer.error().starts_with("NOPERM") ||
+      answer.error().contains("Protocol error"))
+    return false;
+  TRY_DO(take(item, answer));
+  return true;
+}
+
+// A long payload travels alone, because the server may close the connection over it.
 Result<> LiveTarget::add_key(unsigned database, const store::Entry& entry, UnixMs expiry) {
-  Item item{{{database, std::string(entry.key())}, keys::dump_value(entry), expiry},
+  Item item{{{database, std::string(entry.key())}, "", expiry},
             memory_need_of(entry),
             lasts_until(entry, expiry)};
   if (check_.is_too_large(item.key)) {
     outcome_.left_out.add(kKeySubject, item.key.key);
     return {};
   }
+  TRY(const bool is_added, add_large_key(item, entry));
+  if (is_added) return {};
+  item.payload = keys::dump_value(entry);
   const std::size_t bytes = item.payload.size() + item.key.key.size();
   if (filling_bytes_ + bytes > kLiveBatchBytes || filling_.size() == kLiveBatchKeys)
     TRY_DO(send_batch());
@@ -110,7 +139,8 @@ Result<> LiveTarget::take(const Item& item, const Servers::Answer& answer) {
     note_gone(item.key.key, item.lasts_until);
     return {};
   }
-  if (!answer.replies && item.payload.size() > kLiveBatchBytes)
+  if (!answer.replies &&
+      std::max<std::uint64_t>(item.payload.size(), item.memory_bytes) > kLiveBatchBytes)
     return refused(kKeySubject, item.key.key,
                    answer.error() +
                        "; an element may exceed its proto-max-bulk-len or its "

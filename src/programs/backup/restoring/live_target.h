@@ -42,6 +42,7 @@ class LiveTarget final : public Target {
   bool can_restore(const Item& item) const {
     return !check_.forbids_restore() && item.payload.size() <= argument_limit_;
   }
+  Result<bool> add_large_key(const Item& item, const store::Entry& entry);
   Result<> begin();
   Result<> define_indexes(const TargetCheck::SavedIndexes& saved);
   Result<> send_batch();

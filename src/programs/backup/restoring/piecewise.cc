@@ -1,7 +1,5 @@
 #include "programs/backup/restoring/piecewise.h"
 
-#include <fmt/core.h>
-
 #include <array>
 
 #include "commands/keys/dump_codec.h"
@@ -9,14 +7,12 @@
 #include "data/persist/owned_entry.h"
 #include "data/persist/value_commands.h"
 #include "data/values/document_body.h"
-#include "resp/request_parser.h"
-#include "resp/request_writer.h"
-#include "topology/slot_map.h"
 
 namespace banyan::backup {
 namespace {
 
-// Returns nothing for the types that a single command writes.
+constexpr std::size_t kTransactionBytes = std::size_t{256} << 10;
+
 Bytes length_command(values::Type type) {
   using values::Type;
   constexpr auto kCommands = std::to_array<std::pair<Type, Bytes>>({{Type::list, "LLEN"},
@@ -25,7 +21,7 @@ Bytes length_command(values::Type type) {
                                                                     {Type::hash, "HLEN"},
                                                                     {Type::stream, "XLEN"}});
   const auto* const found = std::ranges::find(kCommands, type, &std::pair<Type, Bytes>::first);
-  return found == kCommands.end() ? "" : found->second;
+  return found == kCommands.end() ? "EXISTS" : found->second;
 }
 
 // One key on its way. A transaction keeps its commands in order if they are redirected. Between two
@@ -33,23 +29,12 @@ Bytes length_command(values::Type type) {
 // beginning and its end, and the last one does nothing else.
 class Construction {
  public:
-  Construction(const DumpedKey& dumped, std::uint32_t slots, bool replaces)
-      : dumped_(dumped), temporary_(temporary_name(dumped.key.key, slots)), replaces_(replaces) {
-    const values::EncodingLimits limits;
-    const Result<store::Entry*> loaded =
-        keys::restore_value(temporary_, dumped.payload, {.limits = limits, .keep_expired = true});
-    CHECK(loaded && *loaded != nullptr);  // the payload is our own
-    const persist::OwnedEntry entry(*loaded);
-    resp::append_command(commands_, {"DEL", temporary_});
-    if (entry->type() == values::Type::document)
-      resp::append_command(commands_, {"JSON.SET", temporary_, "$",
-                                       json_of(values::DocumentBody::of(entry->body()))});
-    else
-      persist::append_as_commands(commands_, *entry);
-    if (dumped.expiry != kNoExpiry)
-      resp::append_command(commands_, {"PEXPIREAT", temporary_, std::to_string(dumped.expiry)});
-    if (commands_.size() > kTransactionBytes) length_command_ = length_command(entry->type());
-  }
+  Construction(const DumpedKey& dumped, const store::Entry& entry, std::uint32_t slots,
+               bool replaces)
+      : dumped_(dumped),
+        entry_(entry),
+        temporary_(temporary_name(dumped.key.key, slots)),
+        replaces_(replaces) {}
 
   bool is_done() const { return step_ == Step::done; }
   const Servers::Answer& outcome() const { return outcome_; }
@@ -76,57 +61,89 @@ class Construction {
       step_ = Step::discard;
     else if (step_ != Step::build)
       step_ = Step::done;
-    else if (length_command_.empty() || is_final_)
+    else if (!is_split_ || is_final_)
       step_ = Step::rename;
   }
 
  private:
   enum class Step : std::uint8_t { build, rename, discard, done };
 
-  static constexpr std::size_t kTransactionBytes = std::size_t{256} << 10;
-
   // Returns whether the value was as the last transaction had left it.
   bool take_lengths(const resp::Value& results) {
     if (results.items.empty()) return false;
-    if (length_command_.empty()) return true;
+    if (!is_split_) return true;
     const bool was_intact = !length_ || length_ == results.items.front().integer;
-    length_ = may_shrink_ ? std::nullopt : std::optional(results.items.back().integer);
+    // The expiry times of fields follow all the fields.
+    const bool may_shrink = entry_.type() == values::Type::hash && progress_.is_second_pass;
+    length_ = may_shrink ? std::nullopt : std::optional(results.items.back().integer);
     return was_intact;
   }
 
   changes::Questions next_transaction() {
-    constexpr resp::Limits kAnySize{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
+    is_final_ = is_written_;
+    changes::Questions piece;
+    if (!is_split_) piece.add({"DEL", temporary_});
+    if (!is_written_) add_piece(piece);
+    is_split_ = is_split_ || !is_written_;
+    const Bytes length = length_command(entry_.type());
     changes::Questions transaction = one_command({"MULTI"});
-    resp::RequestParser parser;
-    std::vector<Bytes> words;
-    const bool is_split = !length_command_.empty();
-    const std::size_t end =
-        is_split ? std::min(sent_ + kTransactionBytes, commands_.size()) : commands_.size();
-    is_final_ = sent_ == commands_.size();
-    if (is_split) transaction.add({length_command_, temporary_});
-    for (; sent_ < end; sent_ += parser.consumed()) {
-      words.clear();
-      const auto parsed = parser.parse(Bytes(commands_).substr(sent_), kAnySize, words);
-      CHECK(parsed == resp::RequestParser::Outcome::command);
-      transaction.add(words);
-      may_shrink_ = may_shrink_ || words[0] == "HPEXPIREAT";  // these follow all the fields
-    }
-    if (is_split) transaction.add({length_command_, temporary_});
+    if (is_split_) transaction.add({length, temporary_});
+    transaction.bytes += piece.bytes;
+    transaction.count += piece.count;
+    if (is_split_) transaction.add({length, temporary_});
     transaction.add({"EXEC"});
     return transaction;
   }
 
+  // A document is never sent with RESTORE, which may be what the target has refused.
+  void add_piece(changes::Questions& piece) {
+    constexpr encodings::Division kDivision = changes::kDivisionForAnyServer;
+    if (!is_split_ && entry_.type() == values::Type::document &&
+        persist::is_one_command(entry_, kDivision)) {
+      piece.add({"JSON.SET", temporary_, "$", json_of(values::DocumentBody::of(entry_.body()))});
+      is_written_ = true;
+    }
+    const std::uint64_t before = progress_.commands;
+    while (!is_written_ && piece.bytes.size() < kTransactionBytes) {
+      progress_.work = kTransactionBytes;
+      is_written_ =
+          persist::append_as_commands(piece.bytes, entry_, temporary_, {kDivision}, progress_);
+    }
+    piece.count += static_cast<std::uint32_t>(progress_.commands - before);
+    if (!is_written_) return;
+    if (dumped_.expiry != kNoExpiry)
+      piece.add({"PEXPIREAT", temporary_, std::to_string(dumped_.expiry)});
+    else if (entry_.has_expiry())
+      piece.add({"PERSIST", temporary_});
+  }
+
   const DumpedKey& dumped_;
+  const store::Entry& entry_;
   const std::string temporary_;
   const bool replaces_;
-  std::string commands_;
-  std::size_t sent_ = 0;
-  Bytes length_command_;  // empty if one transaction suffices
+  persist::ValueProgress progress_;
   std::optional<std::int64_t> length_;
-  bool may_shrink_ = false, is_final_ = false;
+  bool is_split_ = false;  // one transaction does not suffice
+  bool is_written_ = false, is_final_ = false;
   Step step_ = Step::build;
   Servers::Answer outcome_;
 };
+
+Servers::Answers construct(Servers& servers, std::list<Construction>& all) {
+  std::vector<Construction*> open;
+  for (Construction& each : all) open.push_back(&each);
+  while (!open.empty()) {
+    std::vector<Servers::Request> requests;
+    requests.reserve(open.size());
+    for (Construction* const each : open) requests.push_back(each->next_request());
+    Servers::Answers answers = servers.send(std::move(requests));
+    for (std::size_t i = 0; i < open.size(); ++i) open[i]->take(std::move(answers[i]));
+    std::erase_if(open, [](const Construction* each) { return each->is_done(); });
+  }
+  Servers::Answers outcomes;
+  for (const Construction& each : all) outcomes.push_back(each.outcome());
+  return outcomes;
+}
 
 std::vector<Bytes> sample_command(values::Type type, Bytes key) {
   using values::Shape;
@@ -156,32 +173,42 @@ bool is_about_payload(Bytes error) {
   return error.starts_with("ERR DUMP payload") || error.starts_with("ERR Bad data format");
 }
 
-// A tag also works through a proxy, whose slots are unknown. Not every key can be one.
 std::string temporary_name(Bytes key, std::uint32_t slots) {
-  const std::uint32_t slot = topology::slot_of(key, slots);
-  std::string name = fmt::format("{0}:banyan-restore:{{{0}}}", key);
-  for (std::uint64_t number = 0; topology::slot_of(name, slots) != slot; ++number)
-    name = fmt::format("{}:banyan-restore:{}", key, number);
-  return name;
+  return changes::temporary_name(key, "banyan-restore", slots);
+}
+
+std::size_t longest_argument(const store::Entry& entry) {
+  std::size_t longest = 0;
+  persist::ValueProgress progress;
+  for (bool is_last = false; !is_last;) {
+    std::string piece;
+    progress.work = kTransactionBytes;
+    is_last =
+        persist::append_as_commands(piece, entry, "", {changes::kDivisionForAnyServer}, progress);
+    longest = std::max(longest, changes::find_longest_argument(piece).bytes);
+  }
+  return longest;
 }
 
 Servers::Answers write_piecewise(Servers& servers, std::span<const DumpedKey* const> keys,
                                  bool replaces) {
+  std::vector<persist::OwnedEntry> entries;
   std::list<Construction> all;
-  std::vector<Construction*> open;
-  for (const DumpedKey* const key : keys)
-    open.push_back(&all.emplace_back(*key, servers.deployment().slots, replaces));
-  while (!open.empty()) {
-    std::vector<Servers::Request> requests;
-    requests.reserve(open.size());
-    for (Construction* const each : open) requests.push_back(each->next_request());
-    Servers::Answers answers = servers.send(std::move(requests));
-    for (std::size_t i = 0; i < open.size(); ++i) open[i]->take(std::move(answers[i]));
-    std::erase_if(open, [](const Construction* each) { return each->is_done(); });
+  for (const DumpedKey* const key : keys) {
+    const values::EncodingLimits limits;
+    const Result<store::Entry*> loaded =
+        keys::restore_value(key->key.key, key->payload, {.limits = limits, .keep_expired = true});
+    CHECK(loaded && *loaded != nullptr);  // the payload is our own
+    all.emplace_back(*key, *entries.emplace_back(*loaded), servers.deployment().slots, replaces);
   }
-  Servers::Answers outcomes;
-  for (const Construction& each : all) outcomes.push_back(each.outcome());
-  return outcomes;
+  return construct(servers, all);
+}
+
+Servers::Answer write_piecewise(Servers& servers, const DumpedKey& key, const store::Entry& entry,
+                                bool replaces) {
+  std::list<Construction> all;
+  all.emplace_back(key, entry, servers.deployment().slots, replaces);
+  return construct(servers, all).front();
 }
 
 // A server checks the commands of a transaction when it queues them. Without MULTI they would run.

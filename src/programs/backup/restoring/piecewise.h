@@ -1,12 +1,12 @@
-// Writes values with ordinary commands, for a target that does not take them with RESTORE: because
-// a value is too large for one argument, or has a format that the target lacks, or because the user
-// may not run that command.
+// Writes values with ordinary commands, if they are large, or if the target does not take them with
+// RESTORE, because it lacks their format or the user may not run that command.
 //
 // Invariants   A value is built under a temporary name and then renamed, so its key never holds a
 //              part of it. That name follows from the key, so the next attempt removes a leftover.
 // Threads      One thread, which must not be that of the main loop. The calls block.
 #pragma once
 
+#include "changes/large_key.h"
 #include "data/store/entry.h"
 #include "programs/backup/restoring/servers.h"
 
@@ -24,11 +24,17 @@ bool is_about_payload(Bytes error);
 // Codis.
 std::string temporary_name(Bytes key, std::uint32_t slots);
 
+// Returns the size of the longest argument of the commands for this value.
+std::size_t longest_argument(const store::Entry& entry);
+
 // The error for a value that has expired, or was evicted or lost, while it was being built.
 inline constexpr Bytes kValueVanished = "ERR no such key";
 // Returns for each key what RESTORE would have answered: success, BUSYKEY or another error.
 Servers::Answers write_piecewise(Servers& servers, std::span<const DumpedKey* const> keys,
                                  bool replaces);
+// The same for one key, whose value is `entry` instead of its payload.
+Servers::Answer write_piecewise(Servers& servers, const DumpedKey& key, const store::Entry& entry,
+                                bool replaces);
 // Changes nothing, and returns why the commands for such a key would be refused, or an empty
 // string.
 std::string try_piecewise(Servers& servers, const changes::Key& key, values::Type type,

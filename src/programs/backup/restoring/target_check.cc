@@ -86,14 +86,16 @@ Result<> TargetCheck::check_type(const store::Entry& entry) {
                              command));
 }
 
-// A document or a vector set travels as one argument, which is the payload of RESTORE or the text
-// of JSON.SET.
+// A vector set is one argument of RESTORE. A document can be divided, but its strings cannot.
 Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Entry& entry) {
   const bool is_document = entry.type() == values::Type::document;
   std::size_t bytes =
       is_document ? values::DocumentBody::of(entry.body()).text_size() : entry.memory_bytes();
   if (bytes <= kLiveBatchBytes) return {};
   if (!argument_limit_) argument_limit_ = read_argument_limit(servers_);
+  if (bytes <= *argument_limit_) return {};
+  if (is_document && !persist::is_one_command(entry, changes::kDivisionForAnyServer))
+    bytes = longest_argument(entry);
   if (bytes <= *argument_limit_) return {};
   TRY_DO(try_write(key, entry.type()));
   if (!forbids_restore_ || !is_document) bytes = keys::dump_value(entry).size();
