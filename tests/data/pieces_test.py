@@ -1,0 +1,192 @@
+"""Large values that travel as many commands: in slot moves, append-only files, the relay and
+restores."""
+import json
+import os
+import random
+import struct
+
+from backup.target_test import backup_of, url_with
+from cluster.slot_migration_test import move, wait_over
+from lib import peers
+from lib.aof import SETTINGS, wait_rewritten
+from lib.cluster import join, make_cluster, slot_of
+from lib.heavy import KEY, KINDS, MB, fill
+from lib.nodes import Node, Nodes
+from lib.relay import Relay
+from lib.wait import wait_until
+from relay.copies import url, wait_equal
+
+DEBUG = {"enable_debug_command": "yes"}
+WITHOUT_LAYOUT = (slice(0, 2), slice(6, None))  # of the reply to XINFO STREAM
+ROWS = [{"id": i, "none": None, "text": f"{i:040}"} for i in range(8000)]
+AWKWARD = json.dumps({
+    'a "b\\\n': {"": ROWS, "null": {f"m'{i}\t": [i, 0.5] for i in range(9000)}},
+    "n" * 400: ROWS, "nested": [[ROWS, 1], {"x": None, "rows": ROWS}], "last": {"a": None},
+    "strings": [os.urandom(100_000).hex() for _ in range(8)]}, separators=(",", ":"))
+
+PLAIN = json.dumps({"rows": ROWS * 3, "by id": {f"m{i}": [i, None] for i in range(9000)},
+                    "odd": {"a/b": ROWS}}, separators=(",", ":"))
+
+
+def add_vectors(node: Node, key: str, count: int) -> None:
+    chance = random.Random(1)
+    node.client().pipeline([
+        ("VADD", key, "FP32", struct.pack("<16f", *(chance.gauss(0, 1) for _ in range(16))), i,
+         "EF", 16, "SETATTR", f'{{"n":{i}}}') for i in range(count)])
+
+
+def add_divided_values(node: Node) -> None:
+    with node.client() as client:
+        client.call("JSON.SET", "{b}document", "$", AWKWARD)
+        client.call("BF.RESERVE", "{b}bloom", 0.01, 1000)
+        client.call("CF.RESERVE", "{b}cuckoo", 100_000, "EXPANSION", 2)
+        for first in range(0, 300_000, 10_000):
+            client.call("BF.MADD", "{b}bloom", *range(first, first + 10_000))
+            client.call("CF.INSERT", "{b}cuckoo", "ITEMS", *range(first, first + 10_000))
+        client.call("BF.RESERVE", "{b}sparse", 0.01, 5_000_000)
+        client.call("BF.ADD", "{b}sparse", "one")
+        client.pipeline([("XADD", "{b}stream", i, "f", i) for i in range(1, 5000)])
+        client.call("XGROUP", "CREATE", "{b}stream", "group", 0)
+        client.call("XREADGROUP", "GROUP", "group", "me", "COUNT", 4000,
+                    "STREAMS", "{b}stream", ">")
+        client.call("XDEL", "{b}stream", *range(1, 3000, 2))
+        client.pipeline([("XADD", "{b}blocks", i, "f", i, f"g{i % 3}", "") for i in range(1, 5000)])
+        client.call("XDEL", "{b}blocks", 1, 100, 101, *range(200, 500), 4999)
+        client.call("HSET", "{b}hash", *(word for i in range(9000) for word in (i, i)))
+        client.call("HEXPIRE", "{b}hash", 3600, "FIELDS", 3000, *range(0, 9000, 3))
+        client.call("EXPIRE", "{b}document", 3600)
+
+
+def state_of(node: Node) -> list[object]:
+    with node.client() as client:
+        if node.info("cluster")["cluster_enabled"] == "1":
+            client.call("READONLY")
+        pending = client.call("XPENDING", "{b}stream", "group", "-", "+", 5000)
+        return [client.call("DEBUG", "DIGEST"), client.call("JSON.GET", "{b}document"),
+                client.call("PEXPIRETIME", "{b}document"), [row[:2] for row in pending],
+                [client.call("XINFO", "STREAM", "{b}blocks")[part] for part in WITHOUT_LAYOUT],
+                client.call("HPEXPIRETIME", "{b}hash", "FIELDS", 3, 0, 1, 8997)]
+
+
+def test_divided_values_reach_the_target_and_its_replica(nodes: Nodes):
+    (source, target), (_, replica) = make_cluster(nodes, 2, 2, cluster_node_timeout=30_000, **DEBUG)
+    add_divided_values(source)
+    before = state_of(source)
+    assert before[1] == AWKWARD.encode()
+    move(source, target, slot_of("b"), slot_of("b"))
+    wait_over(source)
+    nodes.wait_in_step(target, replica)
+    assert state_of(target) == before and state_of(replica) == before
+    assert "cmdstat_restore" not in target.info("commandstats")
+
+
+def test_an_append_only_file_without_a_snapshot_holds_large_values(nodes: Nodes):
+    node = nodes.banyan(aof_use_rdb_preamble="no", **(SETTINGS | DEBUG))
+    add_divided_values(node)
+    add_vectors(node, "vectors", 3000)
+    before = state_of(node)
+    node.call("BGREWRITEAOF")
+    wait_rewritten(node)
+    assert state_of(node.restart()) == before
+
+
+def links_of(node: Node, count: int) -> list[object]:
+    return node.client().pipeline([("READONLY",), *(("VLINKS", "b", i) for i in range(count))])
+
+
+def test_a_moved_vector_set_keeps_its_links(nodes: Nodes):
+    (source, target), (_, replica) = make_cluster(nodes, 2, 2, cluster_node_timeout=30_000, **DEBUG)
+    add_vectors(source, "b", 4000)
+    digest, links = source.call("DEBUG", "DIGEST"), links_of(source, 4000)
+    move(source, target, slot_of("b"), slot_of("b"))
+    wait_over(source)
+    nodes.wait_in_step(target, replica)
+    for node in (target, replica):
+        assert node.call("DEBUG", "DIGEST") == digest and links_of(node, 4000) == links
+    assert "cmdstat_restore" not in target.info("commandstats")
+    assert target.call("VSETATTR", "b", "banyan:links-1", struct.pack("<5I", 4000, 0, 0, 1, 9)) == 0
+    assert links_of(target, 4000) == links, "only a node can send links"
+
+
+@peers.needs("redis")
+def test_a_shard_with_a_redis_replica_gets_a_vector_set_whole(nodes: Nodes):
+    settings = {"cluster_enabled": "yes", "cluster_node_timeout": 30_000}
+    target, source = (peers.start(nodes, "banyan", **settings) for _ in range(2))
+    replica = peers.start(nodes, "redis", **settings)
+    join([target, source], [replica])
+    add_vectors(source, "a", 4000)
+    move(source, target, slot_of("a"), slot_of("a"))
+    wait_over(source)
+    nodes.wait_in_step(target, replica)
+    assert replica.client().pipeline([("READONLY",), ("VCARD", "a")])[1] == 4000
+
+
+def test_a_value_that_changes_during_its_move_arrives_as_it_is_at_the_end(nodes: Nodes):
+    (source, target), _ = make_cluster(nodes, 2, 0, cluster_node_timeout=30_000, **DEBUG)
+    add_divided_values(source)
+    add_vectors(source, "{b}vectors", 4000)
+    move(source, target, slot_of("b"), slot_of("b"))
+    done = 0
+    with source.client() as client:
+        for done in range(100_000):
+            replies = client.pipeline([
+                ("MULTI",), ("JSON.ARRINSERT", "{b}document", "$.nested[0][0]", 0, done),
+                ("VREM", "{b}vectors", done), ("XADD", "{b}stream", "*", "f", done),
+                ("HSET", "{b}hash", "done", done + 1), ("BF.ADD", "{b}sparse", done), ("EXEC",)])
+            if not isinstance(replies[-1], list):
+                break
+    assert wait_over(source)["message"] == "" and "the data differ" not in source.log()
+    assert int(target.call("HGET", "{b}hash", "done") or 0) == done
+    assert target.call("JSON.ARRLEN", "{b}document", "$.nested[0][0]") == [len(ROWS) + done]
+    assert target.call("VCARD", "{b}vectors") == max(4000 - done, 0)
+
+
+def test_the_relay_copies_values_that_exceed_the_limits_of_its_target(nodes: Nodes):
+    source = nodes.banyan(repl_diskless_sync_delay=0)
+    target = nodes.banyan(proto_max_bulk_len="1mb", client_query_buffer_limit="4mb")
+    source.call("JSON.SET", "document", "$", PLAIN)
+    fill(source, KINDS["hash"], 8)
+    source.call("EXPIRE", KEY, 100_000)
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_equal(relay, target, source)
+        assert "may exceed" not in relay.log()
+    assert target.call("TTL", "document") == -1 and target.call("TTL", KEY) > 90_000
+
+
+def test_the_relay_names_a_key_that_it_cannot_divide(nodes: Nodes):
+    source = nodes.banyan(repl_diskless_sync_delay=0)
+    target = nodes.banyan(proto_max_bulk_len="1mb")
+    source.call("SET", "picture", os.urandom(2 * MB))
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_until(lambda: 'SET "picture" has an argument' in relay.log(), relay.log, 30)
+        assert "proto-max-bulk-len" in relay.log()
+        target.call("CONFIG", "SET", "proto-max-bulk-len", "3mb")
+        wait_equal(relay, target, source)
+
+
+def test_a_restore_builds_large_values_in_pieces(nodes: Nodes):
+    items = [f"{i:0100}" for i in range(60_000)]
+    _, destination = backup_of(nodes, ("JSON.SET", "document", "$", PLAIN),
+                               ("RPUSH", "list", *items), ("EXPIRE", "list", 3600))
+    target = nodes.banyan(proto_max_bulk_len="1mb")
+    destination.succeed("restore", "--into", url(target))
+    assert sorted(target.call("KEYS", "*")) == [b"document", b"list"]
+    assert target.call("JSON.GET", "document") == PLAIN.encode()
+    assert target.call("LLEN", "list") == len(items) and target.call("TTL", "list") > 3000
+    plain = nodes.banyan()
+    rights = ("+restore", "+exists", "+info", "+select", "+hget", "+function", "~*")
+    destination.succeed("restore", "--into", url_with(plain, "restorer", *rights))
+    assert plain.call("LLEN", "list") == len(items)
+
+
+def test_a_replica_checks_a_large_value_without_holding_it_twice(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0, **DEBUG)
+    replica = nodes.banyan(memory_budget="128mb", **DEBUG)
+    fill(primary, KINDS["hash"], 80)
+    replica.follow(primary)
+    replica.call("REPLICAOF", "NO", "ONE")
+    replica.call("SET", "own", 1)
+    replica.follow(primary)
+    assert "stored on disk and checked" in replica.log()
+    assert replica.call("HLEN", KEY) == primary.call("HLEN", KEY)
+    assert replica.memory_peak_bytes() < 128 * MB
