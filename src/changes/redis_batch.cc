@@ -157,16 +157,18 @@ void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int 
   if (*entry == nullptr) return mark_own(begin);
   const bool may_vanish = has_expiring_fields(**entry);  // before it could be renamed
   if (may_vanish) expiring_ = Expiring::fields;
-  if (!purpose.empty() && !may_vanish && !removes_others_ && LargeKey::is_large(**entry)) {
+  if (!purpose.empty() && !may_vanish && !removes_others_ && migration::is_large(**entry)) {
     held_bytes_ += (*entry)->memory_bytes();
-    const LargeKey& large = large_keys_.emplace_back(database, *std::move(entry), purpose);
-    commands_.add({"RENAME", large.temporary(), key.key}).add({"PERSIST", key.key});
+    constexpr std::uint32_t kSlotsOfCodis = 1024;
+    const std::string name = migration::temporary_name(key.key, purpose, kSlotsOfCodis);
+    large_keys_.push_back({database, *std::move(entry), migration::TemporaryKey(name)});
+    commands_.add({"RENAME", name, key.key}).add({"PERSIST", key.key});
   } else {
     persist::ValueProgress progress;
     do {
-      progress.work = kDivisionForAnyServer.bytes_min / 2;
+      progress.work = migration::kDivisionForAnyServer.bytes_min / 2;
     } while (!persist::append_as_commands(commands_.bytes, **entry, key.key,
-                                          {kDivisionForAnyServer}, progress));
+                                          {migration::kDivisionForAnyServer}, progress));
     commands_.count += static_cast<std::uint32_t>(progress.commands);
   }
   if (key.meta.expires_at)

@@ -143,8 +143,9 @@ void RedisOutput::go_on() {
 
 void RedisOutput::send_piece(LargeKey& large) {
   Questions questions;
-  questions.add({"MULTI"}).add({"SELECT", std::to_string(large.database())});
-  large.add_piece(questions);
+  questions.add({"MULTI"}).add({"SELECT", std::to_string(large.database)});
+  questions.count +=
+      static_cast<std::uint32_t>(large.temporary.append_piece(questions.bytes, *large.entry));
   questions.add({"SELECT", std::to_string(home())});
   questions.add({"EXEC"}).add({"WATCH", key_}).add({"GET", key_});
   ask(std::move(questions), &RedisOutput::on_piece_sent);
@@ -157,13 +158,13 @@ void RedisOutput::on_piece_sent(const Replies& replies) {
   LargeKey& large = pending_->batch.large_keys().front();
   const std::span<const Value> results = replies[replies.size() - 3].items;
   if (results.empty()) {  // see on_sent()
-    large.begin_again();
-  } else if (const Result<> taken = large.take_results(results.subspan(1)); !taken) {
-    return try_again(
-        {Errc::err, fmt::format("the target cannot take the key {}: {}",
-                                resp::quoted(large.key().substr(0, 128)), taken.error().text())});
+    large.temporary.begin_again();
+  } else if (const Result<> taken = large.temporary.take_results(results.subspan(1)); !taken) {
+    return try_again({Errc::err, fmt::format("the target cannot take the key {}: {}",
+                                             resp::quoted(large.entry->key().substr(0, 128)),
+                                             taken.error().text())});
   }
-  if (large.is_built()) pending_->batch.large_keys().pop_front();
+  if (large.temporary.is_written()) pending_->batch.large_keys().pop_front();
   go_on();
 }
 
@@ -181,7 +182,8 @@ void RedisOutput::try_again(const Error& error) {
   is_watching_ = false;
   timer_ = loop_.call_after(kRetryPause, [this] { poll(); });
   if (!pending_) return owner_.on_trouble(error);
-  if (!pending_->batch.large_keys().empty()) pending_->batch.large_keys().front().begin_again();
+  if (!pending_->batch.large_keys().empty())
+    pending_->batch.large_keys().front().temporary.begin_again();
   owner_.on_trouble(
       error.reworded(std::string(error.text()) + std::exchange(pending_->long_argument, {})));
 }

@@ -7,7 +7,7 @@
 //               lost data or has been written to by another relay of the same name. In the last two
 //               cases, the copy resumes from the progress in the key, as soon as the key has
 //               stopped changing. A large value of a snapshot is built before its batch is sent
-//               (large_key.h).
+//               (protocols/migration/temporary_key.h).
 // Invariants    A batch runs only on the state for which it was made, so no change takes effect
 //               twice or is skipped.
 // Threads       The loop's thread.

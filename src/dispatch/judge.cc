@@ -31,6 +31,9 @@ Routes::Question Judge::question_of(const Session& session, const Request& reque
                             .uses_tls = session.uses_tls,
                             .now = host_.host_loop().now()};
   const ClientState* state = find_state(session);
+  // MIGRATE builds a large key with ordinary commands, and knows best where its keys are.
+  if (state != nullptr && state->is_paced && !session.imports_slots)
+    question.flags = question.flags | Flag::moves_keys;
   if (state == nullptr || !has(question.flags, Flag::runs_queue)) return question;
   question.keys = transactions_.plan(state->transaction).keys;
   question.flags = question.flags | state->transaction.any;

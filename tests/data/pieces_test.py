@@ -1,5 +1,5 @@
-"""Large values that travel as many commands: in slot moves, append-only files, the relay and
-restores."""
+"""Large values that travel as many commands: in slot moves, MIGRATE, append-only files, the
+relay and restores."""
 import json
 import os
 import random
@@ -9,7 +9,7 @@ from backup.target_test import backup_of, url_with
 from cluster.slot_migration_test import move, wait_over
 from lib import peers
 from lib.aof import SETTINGS, wait_rewritten
-from lib.cluster import join, make_cluster, slot_of
+from lib.cluster import join, make_cluster, my_id, slot_of
 from lib.heavy import KEY, KINDS, MB, fill
 from lib.nodes import Node, Nodes
 from lib.relay import Relay
@@ -141,11 +141,73 @@ def test_a_value_that_changes_during_its_move_arrives_as_it_is_at_the_end(nodes:
     assert target.call("VCARD", "{b}vectors") == max(4000 - done, 0)
 
 
+def migrate(source: Node, target: Node, *options: str):
+    with source.client(timeout_s=120) as client:
+        return client.pipeline([("MIGRATE", target.host, target.port, "", 0, 60_000, *options,
+                                 "KEYS", KEY, "{b}small")])[0]
+
+
+def test_migrate_builds_a_large_key_in_an_importing_slot(nodes: Nodes):
+    (source, target), (_, replica) = make_cluster(nodes, 2, 2, cluster_node_timeout=30_000,
+                                                  appendonly="yes", **DEBUG)
+    fill(source, KINDS["hash"], 8)
+    source.call("EXPIRE", KEY, 100_000)
+    source.call("SET", "{b}small", 1)
+    digest = source.call("DEBUG", "DIGEST")
+    target.call("CONFIG", "SET", "proto-max-bulk-len", "1mb")
+    target.call("CLUSTER", "SETSLOT", slot_of(KEY), "IMPORTING", my_id(source))
+    source.call("CLUSTER", "SETSLOT", slot_of(KEY), "MIGRATING", my_id(target))
+    assert migrate(source, target) == "OK" and source.call("DBSIZE") == 0
+    nodes.wait_in_step(target, replica)
+    assert target.call("DEBUG", "DIGEST") == digest == replica.call("DEBUG", "DIGEST")
+    assert 90_000 < target.client().pipeline([("ASKING",), ("TTL", KEY)])[1] <= 100_000
+    (kept,) = source.folder.glob("moved-keys-*.resp")
+    other = nodes.banyan(**DEBUG)
+    with other.client() as client:
+        client.send_raw(kept.read_bytes())
+        wait_until(lambda: other.call("DEBUG", "DIGEST") == digest,
+                   "the file restores both keys", 60)
+
+
+def test_migrate_of_a_large_key_keeps_the_rules_of_restore(nodes: Nodes):
+    source, target = nodes.banyan(), nodes.banyan()
+    fill(source, KINDS["list"], 6)
+    length = source.call("LLEN", KEY)
+    target.call("SET", KEY, "theirs")
+    assert "BUSYKEY" in str(migrate(source, target))
+    assert target.call("KEYS", "*") == [KEY.encode()] and target.call("GET", KEY) == b"theirs"
+    assert migrate(source, target, "COPY", "REPLACE") == "OK"
+    assert source.call("LLEN", KEY) == target.call("LLEN", KEY) == length
+    assert target.call("TTL", KEY) == -1 and "cmdstat_restore" not in target.info("commandstats")
+    target.call("FLUSHALL")
+    target.call("ACL", "SETUSER", "mover", "on", ">secret", "~*", "+restore", "+banyan.custody")
+    assert migrate(source, target, "AUTH2", "mover", "secret") == "OK"
+    assert target.call("DBSIZE") == 1 and target.call("LLEN", KEY) == length
+
+
+def test_migrate_misses_no_change_of_a_large_key(nodes: Nodes):
+    """XACK is a change that WATCH does not notice."""
+    source, target = nodes.banyan(), nodes.banyan()
+    fill(source, KINDS["stream"], 6)
+    source.call("XGROUP", "CREATE", KEY, "group", 0)
+    entries = source.call("XREADGROUP", "GROUP", "group", "me", "COUNT", 12, "STREAMS", KEY, ">")
+    mover, acknowledged = source.client(timeout_s=120), 0
+    mover.send("MIGRATE", target.host, target.port, KEY, 0, 60_000)
+    for entry, _ in entries[0][1]:
+        before = int(target.info("stats")["total_commands_processed"])
+        wait_until(lambda: int(target.info("stats")["total_commands_processed"]) > before + 5000
+                   or not source.call("EXISTS", KEY), "a further piece arrives", 60, 0.001)
+        acknowledged += source.call("XACK", KEY, "group", entry)
+    assert mover.answer() == "OK" and acknowledged > 0
+    assert target.call("XPENDING", KEY, "group")[0] == 12 - acknowledged
+    assert target.call("DBSIZE") == 1
+
+
 def test_the_relay_copies_values_that_exceed_the_limits_of_its_target(nodes: Nodes):
     source = nodes.banyan(repl_diskless_sync_delay=0)
-    target = nodes.banyan(proto_max_bulk_len="1mb", client_query_buffer_limit="4mb")
+    target = nodes.banyan(proto_max_bulk_len="1mb", client_query_buffer_limit="12mb")
     source.call("JSON.SET", "document", "$", PLAIN)
-    fill(source, KINDS["hash"], 8)
+    fill(source, KINDS["hash"], 16)
     source.call("EXPIRE", KEY, 100_000)
     with Relay(nodes, url(source), url(target)) as relay:
         wait_equal(relay, target, source)
@@ -177,16 +239,3 @@ def test_a_restore_builds_large_values_in_pieces(nodes: Nodes):
     rights = ("+restore", "+exists", "+info", "+select", "+hget", "+function", "~*")
     destination.succeed("restore", "--into", url_with(plain, "restorer", *rights))
     assert plain.call("LLEN", "list") == len(items)
-
-
-def test_a_replica_checks_a_large_value_without_holding_it_twice(nodes: Nodes):
-    primary = nodes.banyan(repl_diskless_sync_delay=0, **DEBUG)
-    replica = nodes.banyan(memory_budget="128mb", **DEBUG)
-    fill(primary, KINDS["hash"], 80)
-    replica.follow(primary)
-    replica.call("REPLICAOF", "NO", "ONE")
-    replica.call("SET", "own", 1)
-    replica.follow(primary)
-    assert "stored on disk and checked" in replica.log()
-    assert replica.call("HLEN", KEY) == primary.call("HLEN", KEY)
-    assert replica.memory_peak_bytes() < 128 * MB

@@ -6,6 +6,7 @@ import threading
 from collections.abc import Iterator
 
 from lib import cluster
+from lib import heavy
 from lib.fake import fake_replica
 from lib.memory import MEGABYTE, WRITERS, figure, heap_bytes, run_all
 from lib.nodes import Node, Nodes, Skip
@@ -154,6 +155,16 @@ def test_a_replica_without_room_for_two_copies_loads_from_disk(nodes: Nodes):
         replica.wait_link_up(60)
     assert_same(nodes, primary, replica)
     assert figure(primary, "sync_full") == 1
+
+
+def test_a_replica_checks_a_large_value_without_keeping_it(nodes: Nodes):
+    primary, replica = nodes.banyan(**PLAIN), nodes.banyan(**PLAIN, dropped_writes_max_size=0)
+    for node in (primary, replica):
+        heavy.fill(node, heavy.KINDS["hash"], DATA_MB)
+    with staying_within(confine(primary, replica), replica):
+        replica.follow(primary, 60)
+    assert "stored on disk and checked" in replica.log()
+    assert_same(nodes, primary, replica)
 
 
 def test_a_replica_with_room_serves_its_old_data_meanwhile(nodes: Nodes):

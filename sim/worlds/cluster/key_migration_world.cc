@@ -171,6 +171,7 @@ class Scenario {
                        for (Words& words : split_commands(a.commands))
                          wires_.ask(wire_, std::move(words));
                      },
+                     [](const Build&) { CHECK(false); },  // no key is large
                      [&](const Compare& a) { compare(a.key); },
                      [&](const Over& a) {
                        error_ = a.error;

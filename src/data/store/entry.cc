@@ -231,7 +231,7 @@ Entry* Entry::with_expiry(Entry* entry, UnixMs expiry) {
     } else {
       char* body = reinterpret_cast<char*>(entry + 1);
       std::memmove(body, body + sizeof(UnixMs), tail_bytes);
-      entry->flags_ &= kLongKey;  // the only other one
+      entry->flags_ &= kLongKey;
       entry = resize_entry(entry, size);
     }
   }

@@ -87,6 +87,12 @@ class Entry {
   // The entry, perhaps moved. kNoExpiry takes the expiry away.
   [[nodiscard]] static Entry* with_expiry(Entry* entry, UnixMs expiry);
 
+  // MIGRATE marks an entry to learn whether it changes. Table::begin_write() removes the mark.
+  bool is_marked() const { return (flags_ & kMarked) != 0; }
+  void set_marked(bool is_marked) {
+    is_marked ? flags_ |= kMarked : flags_ &= kHasExpiry | kLongKey;
+  }
+
   // Written by any thread that may read the entry, also during shared reads.
   std::uint32_t access() const {
     return std::atomic_ref(const_cast<std::uint32_t&>(access_)).load(std::memory_order_relaxed);
@@ -135,6 +141,7 @@ class Entry {
  private:
   static constexpr std::uint8_t kHasExpiry = 1;
   static constexpr std::uint8_t kLongKey = 2;
+  static constexpr std::uint8_t kMarked = 4;
   static constexpr std::uint16_t kInlineSizeMask = (1U << 13) - 1;
 
   Entry() = default;

@@ -72,6 +72,8 @@ class alignas(64) Table {
   Entry* begin_write(const Slot& slot) {
     preserve(slot.bucket);
     Entry* const entry = slot.entry();
+    if (entry->is_marked()) [[unlikely]]
+      entry->set_marked(false);
     if (entry->type() >= values::Type::hash) announce_write(*entry);
     return entry;
   }

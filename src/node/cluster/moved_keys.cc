@@ -76,9 +76,11 @@ void MovedKeys::add(LeavingKeys keys, Task go_on) {
   for (const cluster::OpenSlot& open : member_.state().open_slots)
     if (!open.is_importing && open.slot == keys.slot) slots.add(open.slot);
   if (slots.empty()) return go_on();
-  if (parts_.empty() || parts_.back().bytes >= kPartBytes)
+  std::erase_if(unfinished_, [](const std::weak_ptr<void>& each) { return each.expired(); });
+  if (parts_.empty() || (parts_.back().bytes >= kPartBytes && unfinished_.empty()))
     parts_.push_back(
         {std::make_shared<Output>(node_, prefix() + random_hex(node_.env(), 8) + ".resp")});
+  if (!keys.continues.expired()) unfinished_.insert(keys.continues);
   Part& part = parts_.back();
   const std::size_t bytes = keys.commands.size();
   part.departures.add(slots, member_.state());

@@ -1,6 +1,6 @@
-// MovedKeys: files with the keys that MIGRATE has taken out of migrating slots, as RESTORE
-// commands. MIGRATE deletes a key at once, and this node may persist that before the target
-// persists the key.
+// MovedKeys: files with the keys that MIGRATE has taken out of migrating slots, as commands
+// that restore them. MIGRATE deletes a key at once, and this node may persist that before the
+// target persists the key.
 //
 // Invariants   A file is removed when the new owners of all its slots have saved them
 //              (protocols/cluster/departures.h). If that is in doubt, as it is after a restart, it
@@ -11,6 +11,7 @@
 #pragma once
 
 #include <list>
+#include <set>
 
 #include "node/cluster/slot_migration/membership.h"
 #include "node/migration/migration.h"
@@ -42,6 +43,7 @@ class MovedKeys {
   Membership& member_;
   Node& node_;
   std::list<Part> parts_;
+  std::set<std::weak_ptr<void>, std::owner_less<>> unfinished_;  // values, in the last part
   std::size_t unsynced_bytes_ = 0;
 };
 

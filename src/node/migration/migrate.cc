@@ -55,7 +55,9 @@ Result<> migrate(Call& call) {
   charge.measure(node.env().thread_memory(), [&] {
     for (const store::Key& key : call.keys)
       if (const store::Entry* entry = call.db.find(key))
-        copies.push_back(copy_of(*entry, call.db.context().rdb_format));
+        copies.push_back(migration::is_large(*entry)
+                             ? large_copy_of(key.text, entry->expiry())
+                             : copy_of(*entry, call.db.context().rdb_format));
   });
   if (copies.empty()) {
     call.reply.simple("NOKEY");

@@ -13,6 +13,7 @@
 
 #include "client/transport/connection.h"
 #include "node/clients/deferred.h"
+#include "node/migration/upload.h"
 #include "node/node.h"
 #include "protocols/migration/key_migration.h"
 
@@ -23,6 +24,8 @@ struct LeavingKeys {
   std::uint32_t slot = 0;
   std::string commands;
   store::Charge charge;
+  // As long as this has an owner, more pieces of a value follow, and must go to the same file.
+  std::weak_ptr<void> continues = {};
 };
 
 class Migration final : private client::ConnectionHandler {
@@ -40,6 +43,9 @@ class Migration final : private client::ConnectionHandler {
   void tell(const migration::Event& event);
   void carry_out(migration::Actions actions);
   void send(migration::Send& action);
+  void keep_then(std::optional<LeavingKeys> keys, Task go_on);
+  void upload_some();
+  void send_piece(Upload::Piece piece);
   void compare(const std::string& name, migration::Actions& actions);
   void end(const std::string& error);
   void watch_time();
@@ -49,7 +55,11 @@ class Migration final : private client::ConnectionHandler {
   const unsigned database_;
   std::vector<std::string> names_;  // of all keys
   store::Charge charge_;            // for the copies, and the commands that carry them
+  const bool keeps_copies_;         // in a file
   std::optional<LeavingKeys> leaving_;
+  std::shared_ptr<Upload> upload_;
+  bool keeps_upload_ = false;
+  std::set<std::string> built_;  // the keys whose last copy is large
   migration::KeyMigration core_;
   const std::shared_ptr<bool> lifetime_ = std::make_shared<bool>();  // for late callbacks
   std::optional<client::Connection> connection_;

@@ -19,6 +19,14 @@ std::map<unsigned, std::string> SearchDriver::catalogs() const {
   return all;
 }
 
+std::vector<std::shared_ptr<const search::Definition>> SearchDriver::json_definitions() const {
+  std::vector<std::shared_ptr<const search::Definition>> all;
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    for (const auto& [name, entry] : catalog_of(database).entries())
+      if (entry.definition && entry.definition->is_json) all.push_back(entry.definition);
+  return all;
+}
+
 // A query must not make a cache evict most of its keys.
 std::size_t SearchDriver::query_bytes_max() const {
   constexpr std::size_t kLeast = 4UL << 20, kMost = 1UL << 30;

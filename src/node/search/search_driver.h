@@ -25,6 +25,8 @@ class SearchDriver {
   const search::Catalog& catalog_of(unsigned database) const;
   // Returns the encoded catalogs that are not empty, by database.
   std::map<unsigned, std::string> catalogs() const;
+  // Returns the definitions of all indexes on JSON. The caller is inside the gate.
+  std::vector<std::shared_ptr<const search::Definition>> json_definitions() const;
   // The memory that one query may use.
   std::size_t query_bytes_max() const;
   // The memory that the graphs are about to free. Any thread.

@@ -10,16 +10,12 @@ namespace banyan::node {
 
 CommandFormat::CommandFormat(Node& node, const RdbWalk::Options& options,
                              const encodings::Division& division, std::string head)
-    : division_(division), head_(std::move(head)) {
+    : division_(division), head_(std::move(head)), json_indexes_(node.search().json_definitions()) {
   for (const std::string& library : options.functions)
     add_command(head_, {"FUNCTION", "LOAD", library});
   for (const auto& [database, encoded] : node.search().catalogs()) {
     select(head_, database);
     add_command(head_, {"PING", encoded});
-    const Result<search::Catalog> catalog = search::Catalog::decode(encoded);
-    CHECK(catalog);
-    for (const auto& [name, entry] : catalog->entries())
-      if (entry.definition && entry.definition->is_json) json_indexes_.push_back(entry.definition);
   }
   if (!options.info.replication) return;
   const auto id = log::ReplicationId::parse(options.info.replication->id);

@@ -10,6 +10,12 @@
 
 namespace banyan::migration {
 
+namespace {
+
+bool is_to_build(const KeyCopy& copy) { return copy.is_large && !copy.is_built && !copy.is_gone; }
+
+}  // namespace
+
 KeyMigration::KeyMigration(Request request, std::vector<KeyCopy> copies)
     : request_(std::move(request)), copies_(std::move(copies)) {
   CHECK(!copies_.empty());
@@ -29,6 +35,7 @@ void KeyMigration::on(const Event& event, UnixMs now, Actions& out) {
   std::visit(overloaded{
                  [&](const Connected&) { greet(now, out); },
                  [&](const Replied& e) { on_reply(e.error, now, out); },
+                 [&](const Built& e) { on_built(e, now, out); },
                  [&](const Disconnected& e) {
                    fail_io(e.was_connected ? "reading from" : "writing to", out);
                  },
@@ -51,10 +58,11 @@ void KeyMigration::greet(UnixMs now, Actions& out) {
     resp::append_command(commands, {"SELECT", std::to_string(request_.database)});
   }
   secures_ = request_.needs_custody && !request_.keeps;
-  if (!secures_) return send_copies(std::move(commands), now, out);
-  offers_ = 2;
+  if (!secures_ && std::ranges::none_of(copies_, is_to_build))
+    return send_copies(std::move(commands), now, out);
+  offers_ = secures_ ? 2 : 1;
   resp::append_command(commands, {"BANYAN.CUSTODY", "BEGIN"});
-  append_question(commands, "COPIED");
+  if (secures_) append_question(commands, "COPIED");
   out.push_back(Send{std::move(commands), greetings_ + offers_});
 }
 
@@ -64,6 +72,31 @@ void KeyMigration::append_question(std::string& commands, Bytes level) const {
                        {"BANYAN.CUSTODY", level, std::to_string(request_.timeout * 4 / 5 / 1ms)});
 }
 
+void KeyMigration::build_next(UnixMs now, Actions& out) {
+  const auto next = std::ranges::find_if(copies_, is_to_build);
+  answered_ = 0;
+  if (copies_.empty()) return withdraw_and_end(out);
+  if (next == copies_.end()) return send_copies({}, now, out);
+  stage_ = Stage::building;
+  out.push_back(Build{.key = next->key,
+                      .replaces = request_.replaces || next->is_there,
+                      .is_whole = !takes_pieces_,
+                      .is_again = next->is_there});
+}
+
+void KeyMigration::on_built(const Built& built, UnixMs now, Actions& out) {
+  CHECK(stage_ == Stage::building);
+  const auto copy = std::ranges::find_if(copies_, is_to_build);
+  const bool is_there = copy->is_there;
+  *copy = built.copy;
+  copy->is_there = is_there;
+  copy->is_built = copy->is_large;
+  note_error(built.error);
+  if (!built.error.empty()) copies_.erase(copy);
+  build_next(now, out);
+}
+
+// A key that has been built is there already, so a PING takes the place of its RESTORE.
 void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
   stage_ = Stage::sent;
   answered_ = 0;
@@ -75,6 +108,7 @@ void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
                              copy.sends_other ? copy.other_payload : copy.payload};
     if (request_.replaces || copy.is_there) words.emplace_back("REPLACE");
     if (copy.is_gone) words.emplace_back("ABSTTL");  // long ago: it is deleted there, too
+    if (copy.is_built && !copy.is_gone) words = {"PING"};
     resp::append_command(commands, words);
   }
   may_withdraw_ = false;
@@ -97,7 +131,7 @@ void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) 
     is_misplaced_ |= !error.empty();
     return note_error(error);
   }
-  CHECK(stage_ != Stage::comparing);
+  CHECK(stage_ != Stage::comparing && stage_ != Stage::building);
   if (stage_ == Stage::asking) return on_offer(error, now, out);
   if (stage_ == Stage::sent) return on_restored(error, now, out);
   if (stage_ == Stage::securing) return on_secured(error, now, out);
@@ -111,10 +145,12 @@ void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) 
 // replica keeps no copies. Other errors, such as BUSY, are left to the keys.
 void KeyMigration::on_offer(const std::string& error, UnixMs now, Actions& out) {
   if (--offers_ > 0) return;
-  lacks_permission_ = error.starts_with("NOPERM");
-  secures_ = !error.starts_with("ERR") && !error.starts_with("READONLY") && !lacks_permission_;
+  const bool is_forbidden = error.starts_with("NOPERM");
+  lacks_permission_ = secures_ && is_forbidden;
+  takes_pieces_ = !error.starts_with("ERR") && !error.starts_with("READONLY") && !is_forbidden;
+  secures_ &= takes_pieces_;
   if (error.starts_with("TRYAGAIN")) note_error(error);
-  error_.empty() ? send_copies({}, now, out) : end(error_, out);
+  error_.empty() ? build_next(now, out) : end(error_, out);
 }
 
 void KeyMigration::on_restored(const std::string& error, UnixMs now, Actions& out) {
@@ -147,7 +183,8 @@ bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) 
   stored_.pop_front();
   const bool is_same =
       present != nullptr && present->is_gone == sent.is_gone &&
-      (sent.is_gone || (present->payload == sent.payload && present->expiry == sent.expiry));
+      (sent.is_gone || (present->payload == sent.payload && present->expiry == sent.expiry &&
+                        present->is_large == sent.is_large && present->is_built == sent.is_built));
   if (is_same) on_both_sides_.erase(sent.key);
   if (present == nullptr) {
     // The new primary may already have moved the key again, and deleted it.
@@ -160,6 +197,7 @@ bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) 
     if (!present->is_gone) sent = *present;  // RESTORE needs a value also for a key that is gone
     sent.is_gone = present->is_gone;
     sent.is_there = true;
+    sent.is_built = false;
     changed_.push_back(std::move(sent));
   }
   has_stalled_ &= !is_same;
@@ -177,7 +215,7 @@ void KeyMigration::compare_next(UnixMs now, Actions& out) {
   if (changed_.empty()) return end("", out);
   secures_ &= !has_stalled_;
   copies_ = std::exchange(changed_, {});
-  send_copies({}, now, out);
+  build_next(now, out);
 }
 
 void KeyMigration::withdraw_and_end(Actions& out) {

@@ -1,12 +1,13 @@
 // KeyMigration: the core of MIGRATE, which moves keys to another server.
 //
-//   connecting --> asking --> sent --every key is answered--> securing --> over
-//                              ^---- keys that have changed since are sent again ----'
+//   connecting --> asking --> building --> sent --every key is answered--> securing --> over
+//                                ^---------- keys that have changed since are sent again --'
 //
 // Vocabulary   A *copy* is what was sent for a key: its value and expiry, or that it does not
 //              exist. The *target* is the other server. *Secured* is the term of
 //              protocols/replication/custody.h. The states `asking` and `securing` are left out
-//              unless the request needs custody and the target offers it.
+//              unless the request needs custody and the target offers it. A *large* key has no
+//              payload. The driver *builds* it on a target of Banyan, or else supplies the payload.
 // Invariants   A key is deleted here only while the target has exactly the same value. So a client
 //              that no longer finds it here finds it there. That value, or an earlier one of a key
 //              that changes faster than it can be secured, is secured there.
@@ -40,6 +41,9 @@ struct KeyCopy {
   std::string other_payload{};
   bool sends_other = false;
   bool is_there = false;  // the target has an older copy from us
+  // The payload is that of an empty string. For on_present(), `is_built` says that the value is the
+  // one that was built.
+  bool is_large = false, is_built = false;
 };
 
 struct Request {
@@ -60,12 +64,22 @@ struct Replied {  // to the next command of Send
 struct Disconnected {
   bool was_connected = true;
 };
-using Event = std::variant<Connected, Replied, Disconnected>;
+struct Built {   // the answer to Build
+  KeyCopy copy;  // unless it is large, it is sent like any other
+  std::string error{};
+};
+using Event = std::variant<Connected, Replied, Disconnected, Built>;
 
 // ---- Actions.
 struct Send {
   std::string commands;
   std::size_t replies = 0;
+};
+struct Build {
+  std::string key;
+  bool replaces = false;
+  bool is_whole = false;  // the target takes no pieces
+  bool is_again = false;  // the key has been sent before
 };
 // The target has this key as it was sent: look at it again.
 struct Compare {
@@ -74,7 +88,7 @@ struct Compare {
 struct Over {
   std::string error;  // for the client; empty: OK
 };
-using Action = std::variant<Send, Compare, Over>;
+using Action = std::variant<Send, Build, Compare, Over>;
 using Actions = std::vector<Action>;
 
 class KeyMigration {
@@ -98,10 +112,20 @@ class KeyMigration {
  private:
   class Invariants;
 
-  enum class Stage : std::uint8_t { asking, sent, watching, securing, comparing, withdrawing };
+  enum class Stage : std::uint8_t {
+    asking,
+    building,
+    sent,
+    watching,
+    securing,
+    comparing,
+    withdrawing
+  };
 
   void greet(UnixMs now, Actions& out);
   void append_question(std::string& commands, Bytes level) const;
+  void build_next(UnixMs now, Actions& out);
+  void on_built(const Built& built, UnixMs now, Actions& out);
   void send_copies(std::string commands, UnixMs now, Actions& out);
   void on_reply(const std::string& error, UnixMs now, Actions& out);
   void on_offer(const std::string& error, UnixMs now, Actions& out);
@@ -125,6 +149,7 @@ class KeyMigration {
   bool secures_ = false;            // this round
   bool has_stalled_ = true;         // every key that this round has compared has changed
   bool lacks_permission_ = false;
+  bool takes_pieces_ = false;            // the target
   bool may_withdraw_ = false;            // the target watches the keys of this round
   std::set<std::string> on_both_sides_;  // keys
   bool is_over_ = false;

@@ -48,6 +48,47 @@ TEST_F(KeyMigrationTest, deletes_keys_that_the_target_has_unchanged) {
   EXPECT_TRUE(core->is_over());
 }
 
+struct KeyMigrationOfLargeKey : KeyMigrationTest {
+  Build offer(const std::string& error) {
+    begin({}, {a, large});
+    EXPECT_FALSE(only<Send>().commands.contains("RESTORE"));
+    on(Replied{error});
+    return only<Build>();
+  }
+  const KeyCopy large{.key = "large", .payload = "0", .is_large = true};
+  const KeyCopy unchanged{.key = "large", .payload = "0", .is_large = true, .is_built = true};
+};
+
+TEST_F(KeyMigrationOfLargeKey, builds_it_again_if_it_has_changed) {
+  EXPECT_FALSE(offer("").is_whole);
+  on(Built{large});
+  EXPECT_FALSE(only<Send>().commands.contains("large"));
+  on(Replied{});
+  EXPECT_TRUE(present(a));
+  on(Replied{});
+  EXPECT_FALSE(present(large));
+  EXPECT_TRUE(only<Build>().replaces);
+  on(Built{large});
+  on(Replied{});
+  EXPECT_TRUE(present(unchanged));
+  EXPECT_EQ(only<Over>().error, "");
+}
+
+TEST_F(KeyMigrationOfLargeKey, restores_it_on_another_server) {
+  EXPECT_TRUE(offer("ERR unknown command").is_whole);
+  on(Built{{.key = "large", .payload = "all of it"}});
+  EXPECT_TRUE(only<Send>().commands.contains("all of it"));
+}
+
+TEST_F(KeyMigrationOfLargeKey, keeps_it_if_the_target_has_such_a_key) {
+  offer("");
+  on(Built{large, "BUSYKEY"});
+  EXPECT_EQ(only<Send>().replies, 1U);
+  on(Replied{});
+  EXPECT_TRUE(present(a));
+  EXPECT_TRUE(only<Over>().error.contains("BUSYKEY"));
+}
+
 struct KeyMigrationWithCustody : KeyMigrationTest {
   void offer(const std::string& error) {
     begin({.needs_custody = true}, {a, b});

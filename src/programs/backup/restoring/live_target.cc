@@ -35,7 +35,7 @@ LiveTarget::LiveTarget(const Repository& repository, Servers& servers, const Tar
 // element is too long unless it is compressed, or because an index would read a document again for
 // each piece.
 Result<bool> LiveTarget::add_large_key(const Item& item, const store::Entry& entry) {
-  if (!changes::LargeKey::is_large(entry) ||
+  if (!migration::is_large(entry) ||
       (entry.type() == values::Type::document && !check_.indexes().empty()))
     return false;
   TRY_DO(send_batch());

@@ -97,7 +97,7 @@ class Construction {
 
   // A document is never sent with RESTORE, which may be what the target has refused.
   void add_piece(changes::Questions& piece) {
-    constexpr encodings::Division kDivision = changes::kDivisionForAnyServer;
+    constexpr encodings::Division kDivision = migration::kDivisionForAnyServer;
     if (!is_split_ && entry_.type() == values::Type::document &&
         persist::is_one_command(entry_, kDivision)) {
       piece.add({"JSON.SET", temporary_, "$", json_of(values::DocumentBody::of(entry_.body()))});
@@ -174,7 +174,7 @@ bool is_about_payload(Bytes error) {
 }
 
 std::string temporary_name(Bytes key, std::uint32_t slots) {
-  return changes::temporary_name(key, "banyan-restore", slots);
+  return migration::temporary_name(key, "banyan-restore", slots);
 }
 
 std::size_t longest_argument(const store::Entry& entry) {
@@ -184,7 +184,7 @@ std::size_t longest_argument(const store::Entry& entry) {
     std::string piece;
     progress.work = kTransactionBytes;
     is_last =
-        persist::append_as_commands(piece, entry, "", {changes::kDivisionForAnyServer}, progress);
+        persist::append_as_commands(piece, entry, "", {migration::kDivisionForAnyServer}, progress);
     longest = std::max(longest, changes::find_longest_argument(piece).bytes);
   }
   return longest;

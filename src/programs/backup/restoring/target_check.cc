@@ -94,7 +94,7 @@ Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Ent
   if (bytes <= kLiveBatchBytes) return {};
   if (!argument_limit_) argument_limit_ = read_argument_limit(servers_);
   if (bytes <= *argument_limit_) return {};
-  if (is_document && !persist::is_one_command(entry, changes::kDivisionForAnyServer))
+  if (is_document && !persist::is_one_command(entry, migration::kDivisionForAnyServer))
     bytes = longest_argument(entry);
   if (bytes <= *argument_limit_) return {};
   TRY_DO(try_write(key, entry.type()));
