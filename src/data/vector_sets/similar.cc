@@ -1,6 +1,7 @@
 #include "data/vector_sets/similar.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace banyan::vector_sets {
 namespace {
@@ -11,6 +12,18 @@ constexpr std::int64_t kWorkOfVisit = 50;
 
 std::int64_t work_of_reading(std::size_t bytes) {
   return kWorkOfVisit + static_cast<std::int64_t>(bytes / 8);
+}
+
+// Returns an estimate beyond which no node can be among the best `count`. The margin covers the
+// errors of two codes, and that a stored vector is normalised before it is rounded.
+double farthest_of_use(const vectors::Nodes& nodes, const vectors::Target& target,
+                       std::vector<vectors::Neighbour> found, std::size_t count) {
+  constexpr double kDeviations = 5, kOfLength = 0.01;
+  if (found.size() <= count) return INFINITY;
+  const auto last = found.begin() + static_cast<std::ptrdiff_t>(count) - 1;
+  std::nth_element(found.begin(), last, found.end());
+  return last->estimate + kOfLength +
+         kDeviations * nodes.coder().deviation(target, nodes.code(last->node), last->estimate);
 }
 
 }  // namespace
@@ -69,7 +82,12 @@ void SimilarSearch::end_walk(bool is_complete) {
   if (set_.is_kept()) suffices &= has_few_waiting() && set_.former().size() < kCandidatesMax;
   if (suffices) {
     const bool may_repeat = !candidates_->empty() || set_.is_kept();
-    for (const vectors::Neighbour& each : walk_->found()) propose(each.node);
+    // After a pause, the best nodes may be gone, or newer than the search.
+    const double farthest = set_.is_kept() ? INFINITY
+                                           : farthest_of_use(set_.graph().nodes(), target_,
+                                                             walk_->found(), wanted_.count);
+    for (const vectors::Neighbour& each : walk_->found())
+      if (each.estimate <= farthest) propose(each.node);
     if (set_.is_kept()) {
       for (const NodeId node : set_.graph().waiting()) propose(node);
       for (const auto& [index, element] : set_.former()) candidates_->push_back(element);
