@@ -3,12 +3,17 @@
 
 usage: vectors.py peers SERVER [REDIS] [--data pixels|topics] [--count N] [--chart FILE]
        vectors.py life SERVER [--data pixels|topics] [--count N]
+       vectors.py recall SERVER [--count N]
 
 It needs numpy and scipy, and `peers` also needs hnswlib and Faiss. `pixels` are the images of
 Debian's dataset-fashion-mnist. `topics` are 384 real numbers for each entry of dict-gcide, from a
 latent semantic analysis, and are compared by their cosine. All graphs have M 16 and EF_CONSTRUCTION
 200. Rates are per second of processor time. That of a server includes the network and the protocol,
 and that of a library does not. `life` measures filters, loading, two threads and churn.
+
+`recall` needs hnswlib. It generates data on which graphs tend to fail, and compares the recall for
+each metric with equal options, before and after the oldest 70 % of the vectors have been removed.
+It exits with 1 if the server's is more than 0.02 below hnswlib's anywhere.
 """
 import argparse
 import contextlib
@@ -45,11 +50,15 @@ Ask = Callable[[int], tuple[Sequence[Sequence[int]], float]]
 class Data:
     base: Matrix
     queries: Matrix
-    is_cosine: bool
+    metric: str  # as in FT.CREATE
 
     def truth(self, allowed: Matrix = None) -> list[set[int]]:
         base = self.base.astype("f8")
-        distances = (base * base).sum(1) - 2 * self.queries.astype("f8") @ base.T
+        if self.metric == "COSINE":
+            base /= numpy.linalg.norm(base, axis=1, keepdims=True)
+        distances = -2 * self.queries.astype("f8") @ base.T
+        if self.metric == "L2":
+            distances += (base * base).sum(1)
         if allowed is not None:
             distances[:, ~allowed] = math.inf
         return [set(row[:BEST]) for row in distances.argpartition(BEST, axis=1).tolist()]
@@ -59,7 +68,7 @@ def read_pixels(count: int) -> Data:
     def read(part: str) -> Matrix:
         with gzip.open(IMAGES.format(part)) as file:
             return numpy.frombuffer(file.read(), "u1", offset=16).reshape(-1, 784).astype("f4")
-    return Data(read("train")[:count], read("t10k")[:QUERIES], False)
+    return Data(read("train")[:count], read("t10k")[:QUERIES], "L2")
 
 
 def analyse_topics() -> Matrix:
@@ -88,7 +97,22 @@ def read_topics(count: int) -> Data:
         kept.parent.mkdir(exist_ok=True)
         numpy.save(kept, analyse_topics().astype("f4"))
     topics = numpy.load(kept)
-    return Data(topics[QUERIES:QUERIES + count], topics[:QUERIES], True)
+    return Data(topics[QUERIES:QUERIES + count], topics[:QUERIES], "COSINE")
+
+
+def generate(count: int) -> dict[str, Matrix]:
+    """The queries follow the vectors. They belong to the newest 30 % of the clusters."""
+    chance, rows, clusters = numpy.random.default_rng(1), count + QUERIES, count // 200 + 1
+    members = [*numpy.arange(count) // 200,
+               *chance.integers(clusters * 7 // 10, count // 200, QUERIES)]
+
+    def clustered(dimension: int) -> Matrix:
+        return (chance.standard_normal((clusters, dimension))[members]
+                + 0.1 * chance.standard_normal((rows, dimension)))
+    return {"clustered, 64": clustered(64), "clustered, 384": clustered(384),
+            "non-negative, 300": chance.gamma(1, 1, (rows, 24)) @ chance.gamma(0.3, 1, (24, 300)),
+            "unnormalised, 128": chance.lognormal(0, 0.6, (rows, 1))
+            * (chance.standard_normal((rows, 16)) @ chance.standard_normal((16, 128)))}
 
 
 def send(server: Server, commands: Sequence[Sequence[object]], depth: int) -> tuple[bytes, float]:
@@ -124,6 +148,14 @@ def wait_linked(server: Server) -> None:
         time.sleep(0.05)
 
 
+def wait_swept(server: Server) -> None:
+    deadline = time.monotonic() + 600
+    while figure_of(server, "mem_lazyfree_pending") != 0:
+        if time.monotonic() > deadline:
+            raise SystemExit("the removed vectors are not freed")
+        time.sleep(0.005)
+
+
 def store(server: Server, base: Matrix, with_numbers: bool = False) -> float:
     before = processor_seconds(server.process.pid)
     send(server, [("HSET", f"k:{n}", "v", row.tobytes(), *("n", n % 1000) * with_numbers)
@@ -134,8 +166,7 @@ def store(server: Server, base: Matrix, with_numbers: bool = False) -> float:
 
 def define(server: Server, data: Data) -> None:
     send(server, [("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC", "v", "VECTOR", "HNSW", 6, "TYPE",
-                   "FLOAT32", "DIM", data.base.shape[1], "DISTANCE_METRIC",
-                   "COSINE" if data.is_cosine else "L2")], 1)
+                   "FLOAT32", "DIM", data.base.shape[1], "DISTANCE_METRIC", data.metric)], 1)
 
 
 def searches(data: Data, width: int, where: str = "*") -> list[Sequence[object]]:
@@ -168,7 +199,7 @@ def timed(work: Callable[[], Any]) -> tuple[Any, float]:
 
 def build_hnswlib(data: Data) -> tuple[Ask, float]:
     import hnswlib
-    index = hnswlib.Index("ip" if data.is_cosine else "l2", data.base.shape[1])
+    index = hnswlib.Index("ip" if data.metric == "COSINE" else "l2", data.base.shape[1])
     index.init_index(len(data.base), 16, 200)
     index.set_num_threads(1)
 
@@ -206,7 +237,7 @@ def rate_at(curve: list[tuple[float, float]], recall: float) -> float:
 def compare_peers(data: Data, servers: list[Server], chart: str | None) -> None:
     built = {"Banyan": build_banyan(servers[0], data), "hnswlib": build_hnswlib(data),
              "Faiss": build_faiss(data, "Flat"), "Faiss, 8 bits": build_faiss(data, "SQ8")}
-    if len(servers) > 1 and data.is_cosine:  # vector sets have no other metric
+    if len(servers) > 1 and data.metric == "COSINE":  # vector sets have no other metric
         built["Redis, set"] = build_set(servers[1], data)
         built["Banyan, set"] = build_set(servers[0], data)
     truth = data.truth()
@@ -268,11 +299,11 @@ def compare_threads(data: Data, program: str, primary: Server) -> None:
 
 def measure_life(data: Data, program: str) -> None:
     def show(title: str, server: Server, truth: list[set[int]], where: str = "*") -> None:
-        results = [ask_server(server, searches(data, width, where)) for width in (20, 74)]
+        results = [ask_server(server, searches(data, width, where)) for width in (20, 110)]
         print(f"{title:34}" + "".join(f"  recall {recall_of(found, truth):.3f} at "
                                       f"{QUERIES / seconds:6.0f}/s" for found, seconds in results))
     truth, core = data.truth(), split_cores()[0]
-    print("The first column has the default EF_RUNTIME of 10, and the second one has 64.")
+    print("The first column has an EF_RUNTIME of 10, and the second one the default of 100.")
     with Server(program, core) as server:
         define(server, data)
         print(f"building: {store(server, data.base, True):.1f} s")
@@ -294,15 +325,57 @@ def measure_life(data: Data, program: str) -> None:
         show("after five replacements", server, truth)
 
 
+def recalls_of(data: Data, program: str) -> list[tuple[float, float]]:
+    """Returns ours and hnswlib's, with an EF_RUNTIME of 10 and 100, and again after removals."""
+    import hnswlib
+    index = hnswlib.Index(data.metric.lower(), data.base.shape[1])
+    index.init_index(len(data.base), 16, 200)
+    index.set_num_threads(1)
+    index.add_items(data.base)
+    pairs = []
+    with Server(program) as server:
+        define(server, data)
+        store(server, data.base)
+        for removed in 0, len(data.base) * 7 // 10:
+            # A hundredth goes at a time. Otherwise the server would build a new graph.
+            for some in numpy.array_split(numpy.arange(removed), 70 if removed else 1):
+                send(server, [("DEL", f"k:{number}") for number in some], 100)
+                wait_swept(server)
+            for number in range(removed):
+                index.mark_deleted(number)
+            truth = data.truth(numpy.arange(len(data.base)) >= removed)
+            for extra in 10, 100:
+                index.set_ef(extra)
+                ours = ask_server(server, searches(data, BEST + extra))[0]
+                pairs.append((recall_of(ours, truth),
+                              recall_of(index.knn_query(data.queries, BEST)[0], truth)))
+    return pairs
+
+
+def compare_recall(program: str, count: int) -> bool:
+    print(f"{'ours / hnswlib':26}" + "".join(f"{title:>17}" for title in (
+        "EF_RUNTIME 10", "100", "removals, 10", "removals, 100")))
+    holds = True
+    for name, rows in generate(count).items():
+        for metric in "L2", "IP", "COSINE":
+            pairs = recalls_of(Data(rows[:count].astype("f4"), rows[count:].astype("f4"), metric),
+                               program)
+            print(f"{name:19}{metric:7}" + "".join("    %.3f / %.3f" % pair for pair in pairs))
+            holds &= all(ours >= theirs - 0.02 for ours, theirs in pairs)
+    return holds
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("kind", choices=["peers", "life"])
+    parser.add_argument("kind", choices=["peers", "life", "recall"])
     parser.add_argument("servers", nargs="+")
     parser.add_argument("--data", choices=["pixels", "topics"], default="pixels")
-    parser.add_argument("--count", type=int, default=60_000)
+    parser.add_argument("--count", type=int)
     parser.add_argument("--chart")
     options = parser.parse_args()
-    data = (read_pixels if options.data == "pixels" else read_topics)(options.count)
+    if options.kind == "recall":
+        sys.exit(not compare_recall(options.servers[0], options.count or 10_000))
+    data = (read_pixels if options.data == "pixels" else read_topics)(options.count or 60_000)
     with contextlib.ExitStack() as stack:
         if options.kind == "life":
             measure_life(data, options.servers[0])

@@ -157,18 +157,19 @@ def bench_command(words: list[str]) -> int:
                               "programs named after `compare`. Words that are not known here go to "
                               "the benchmark: --benchmark_filter=get")
     options.add_argument("target", nargs="?", default="",
-                         help="part of a program's name; compare; vectors")
+                         help="part of a program's name; compare; vectors; recall")
     options.add_argument("--against", metavar="REV", help="run those of another revision first")
     chosen, more = options.parse_known_args(words)
     if chosen.target == "compare":
         builds.build("release", ["banyan-server", "banyan-bare-server"])
         return run([ROOT / "bench/compare.py", BUILD / "release/bin/banyan-server", *more,
                     *(f"--default-peer={program}" for program in current_peers())])
-    if chosen.target == "vectors":
+    if chosen.target in ("vectors", "recall"):
         if not peers.provide("vectors"):
             raise DevError(peers.how_to_get("vectors"))
         builds.build("release", ["banyan-server"])
-        return run([peers.prefix("vectors") / "bin/python", ROOT / "bench/vectors.py", "peers",
+        kind = "peers" if chosen.target == "vectors" else "recall"
+        return run([peers.prefix("vectors") / "bin/python", ROOT / "bench/vectors.py", kind,
                     BUILD / "release/bin/banyan-server", *current_peers()[:1], *more])
     programs = [name for name in bench_programs() if chosen.target in name]
     if not programs:
