@@ -5,8 +5,7 @@ import resource
 import threading
 from collections.abc import Iterator
 
-from lib import cluster
-from lib import heavy
+from lib import cluster, heavy
 from lib.fake import fake_replica
 from lib.memory import MEGABYTE, WRITERS, figure, heap_bytes, run_all
 from lib.nodes import Node, Nodes, Skip

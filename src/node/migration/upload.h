@@ -1,6 +1,6 @@
 // Upload: brings one large key of a MIGRATE to a target of Banyan, in pieces.
 //
-// How it works  Each piece is read from the live value. The entry's mark tells whether the value has
+// How it works  Each piece is read from the live value. Its mark tells whether the value has
 //               changed since the first one, and then the upload begins again. The last transaction
 //               renames the temporary key. After any error, or too many beginnings, the key is left
 //               to RESTORE, which also gives the errors that clients know.

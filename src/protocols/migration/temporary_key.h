@@ -1,7 +1,7 @@
 // TemporaryKey: builds a large value on another server under a temporary name, in transactions of a
 // bounded size. The caller then renames it.
 //
-// Invariants   The key expires if the building does not continue. Each transaction finds out whether
+// Invariants   The key expires if the building does not continue. Each transaction tests whether
 //              the key is still there, so a value that has lost a part never counts as built.
 // Threads      None.
 #pragma once
