@@ -96,6 +96,25 @@ TEST_P(VectorSetTest, copies_and_files_have_the_elements_and_the_graph) {
   }
 }
 
+TEST_P(VectorSetTest, a_file_is_whole_although_searches_free_nodes_meanwhile) {
+  for (int i = 0; i < 400; ++i) {
+    set().put(std::to_string(i), draw(), "");
+    set().work(40);
+  }
+  for (int i = 300; i < 400; ++i) set().remove(*set().find(std::to_string(i)));
+  const std::size_t limit = set().outline().node_limit;
+  std::string saved;
+  ValueProgress progress;
+  for (bool is_through = false; !is_through; set().work(40)) {
+    progress.work = 2000;
+    is_through = append_value(saved, *entry, Compression::off, progress);
+  }
+  ASSERT_LT(set().outline().node_limit, limit);
+  const OwnedEntry from_file = loaded(saved);
+  ASSERT_NE(from_file, nullptr);
+  EXPECT_EQ(contents(VectorSetBody::of(from_file->body())), contents(set()));
+}
+
 TEST_P(VectorSetTest, readers_have_the_elements_of_their_moments) {
   struct Writing {
     store::EntryReader reader;

@@ -22,6 +22,10 @@ bool is_shortcut(std::uint64_t one, std::uint64_t other);
 
 class MutualLinks {
  public:
+  // A search can free removed nodes, so the set's own limit may fall while it is being saved.
+  explicit MutualLinks(const VectorSet& set) : node_limit_(set.outline().node_limit) {}
+  std::size_t node_limit() const { return node_limit_; }
+
   // Each of these two is called for all nodes in turn. The first returns its work.
   std::size_t announce(const VectorSet& set, NodeId node);
   // Returns null if the node has no element. Its own links come first in each list.
@@ -55,6 +59,7 @@ class MutualLinks {
   void open_block(std::size_t number);
   void complete_list(NodeId node, unsigned level, std::vector<NodeId>& list);
 
+  const std::size_t node_limit_;
   std::deque<Row> rows_;
   std::deque<NodeId> nodes_by_id_{vectors::kNoNode};  // Redis does not accept the id 0
   std::deque<Block> blocks_;

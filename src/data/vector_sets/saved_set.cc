@@ -248,10 +248,10 @@ void save(FigureWriter& out, const VectorSet& set) {
   out.number((form.input_dimension != 0 ? kHasProjection : 0) |
              (outline.with_attributes != 0 ? kHasAttributes : 0));
   if (form.input_dimension != 0) save_projection(out, form);
-  if (out.notes() == nullptr) out.notes() = std::make_shared<MutualLinks>();
+  if (out.notes() == nullptr) out.notes() = std::make_shared<MutualLinks>(set);
   auto& links = *static_cast<MutualLinks*>(out.notes().get());
   const auto for_each_node = [&](const auto& step) {
-    out.rows(outline.node_limit, [&](std::size_t node) { return step(static_cast<NodeId>(node)); });
+    out.rows(links.node_limit(), [&](std::size_t node) { return step(static_cast<NodeId>(node)); });
   };
   for_each_node([&](NodeId node) { return links.announce(set, node); });
   Lists lists;
