@@ -7,6 +7,7 @@ from pathlib import Path
 
 from .deployment import Deployment
 from .member import TROUBLE, Kind, Member
+from .setups import HEAVY_KEYS
 from .story import Story
 from .workload import Workload
 
@@ -125,7 +126,7 @@ class Bounds:
         deployment = self.deployment
         # A slot that moves brings its keys, and a merge of sites needs room, as the manual says.
         if not deployment.maxmemory or story.has("full-memory") or \
-                deployment.plan.has("large-keys") and len(deployment.sites[0].groups) > 1:
+                deployment.plan.has(*HEAVY_KEYS.split()) and len(deployment.sites[0].groups) > 1:
             return
         has_merged = len(deployment.sites) > 1 and bool(story.blows or story.operations)
         refused = [text for _, _, text in self.workload.errors if "OOM" in text]

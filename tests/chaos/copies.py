@@ -22,6 +22,8 @@ READS: dict[str, Command] = {
 def read_of(key: bytes, kind: str) -> Command:
     if key.startswith(b"large-keys"):
         return ("LRANGE", key, -TAIL, -1)
+    if key.startswith(b"heavy-documents"):
+        return ("JSON.GET", key, "$['count','list','members']")
     name, *rest = READS.get(kind, ("DUMP",))
     return (name, key, *rest)
 

@@ -17,6 +17,7 @@ LIFETIME_MS = 2500
 LONG_LIFETIME_MS = 7 * 86_400_000  # much longer than any clock is wrong
 LARGE_VALUE = random.Random(0).randbytes(8000).hex()  # snapshots cannot compress it
 LARGE_ELEMENTS = 500
+HEAVY_VECTORS = 2400
 DELETED_MEMBERS = 3000
 EARLIER = "with-previous-banyan from-previous-banyan"
 WITHOUT_JSON = f"{setups.OTHER_PRODUCTS} {EARLIER}"
@@ -66,6 +67,18 @@ def read_document(call: Call, key: str, _: list[str]) -> Marks:
     return Counter(marks) + Counter(increment=document["count"])
 
 
+def stock_document(key: str) -> list[Command]:
+    return [("JSON.SET", key, "$", SMALL_DOCUMENT), ("JSON.SET", key, "$.padding", "[]"),
+            *[("JSON.ARRAPPEND", key, "$.padding", *[f'"{LARGE_VALUE}"'] * 50)] * 6]
+
+
+def read_heavy_document(call: Call, key: str, _: list[str]) -> Marks:
+    """Fetches only the marks. They count only if the padding is whole."""
+    paths = ("$.list[*]", "$.members.*", "$.padding[299]")
+    *marks, padding = map(json.loads(call("JSON.GET", key, *paths) or "{}").get, paths)
+    return Counter(sum(marks, [])) if padding == [LARGE_VALUE] else Counter()
+
+
 def add_vector(key: str, mark: str) -> Command:
     chance = random.Random(mark)
     return ("VADD", key, "VALUES", 4, *(chance.randint(1, 99) for _ in range(4)), mark, "EF", 20,
@@ -75,6 +88,11 @@ def add_vector(key: str, mark: str) -> Command:
 def read_vectors(call: Call, key: str, _: list[str]) -> Marks:
     """An element counts only if it has its attributes too."""
     return counted(call("VSIM", key, "VALUES", 4, 1, 1, 1, 1, "COUNT", 10**6, "FILTER", ".mark"))
+
+
+def stock_vectors(key: str) -> list[Command]:
+    """These elements have no attributes, so they are not taken for marks."""
+    return [add_vector(key, f"stock{number}")[:-2] for number in range(HEAVY_VECTORS)]
 
 
 def add_to_document(key: str, mark: str) -> Command:
@@ -135,6 +153,10 @@ TYPES = [
     Data("renewed-expiry", is_renewed=True, weight=2),
     Data("large-keys", weight=0.7,
          stock=lambda key: [("RPUSH", key, *[LARGE_VALUE] * 50)] * (LARGE_ELEMENTS // 50)),
+    Data("heavy-documents", excludes=WITHOUT_JSON, stock=stock_document, write=add_to_document,
+         read=read_heavy_document, document=SMALL_DOCUMENT, weight=0.5),
+    Data("heavy-vector-sets", excludes=WITHOUT_JSON, stock=stock_vectors, write=add_vector,
+         read=read_vectors, weight=0.5),
     Data(HOMED_PREFIX, needs=(setups.SITES,), weight=2),
 ]
 DATA = Table("data", TYPES, most=3)

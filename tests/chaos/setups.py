@@ -14,6 +14,7 @@ PROXIES = "proxy proxy-with-replica-reads pinned-proxy repeating-proxy home-prox
 RELAYS_TO_SERVER = "relay-to-server relay-per-shard relay-onto-old-keys"
 RELAYS = f"{RELAYS_TO_SERVER} relay-to-file"
 MEMORY_LIMITS = "near-maxmemory full-cache defragmenting"
+HEAVY_KEYS = "large-keys heavy-documents heavy-vector-sets"  # they load and move in pieces
 ONE_SITE_OF_OURS = ("banyan-only", "one-site")
 FAILURE_TIMEOUT_S = 2  # down-after-milliseconds and cluster-node-timeout, unless all are defaults
 LAG_BOUND_S = 1
@@ -131,7 +132,7 @@ OPTIONS = [
         Option("relay-to-server", weight=1.5),
         Option("relay-per-shard", needs=(CLUSTERS,), weight=0.5),  # all write to one server
         Option("relay-onto-old-keys", excludes="from-previous-banyan", weight=0.7),  # no --flush
-        Option("relay-to-file", excludes="large-keys", weight=0.7),  # each change sends the value
+        Option("relay-to-file", excludes=HEAVY_KEYS, weight=0.7),  # each change sends the value
     ]),
     Table("backup", [Option("no-backups", weight=3), Option("backups")]),
     Table("settings", [

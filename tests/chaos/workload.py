@@ -33,9 +33,10 @@ class Workload:
         self.deployment, self.scripts = deployment, scripts
         self.route = routes.ROUTES.among(plan.setup)[0].route
         self.tags = deployment.slots.moving_tags()
+        heavy = setups.HEAVY_KEYS.split()
         self.accounts = [Account(f"{data.name}:{{{tag}}}", tag, data)
                          for data in DATA.among(plan.setup)
-                         for tag in self.tags[:1 if data.name == "large-keys" else None]]
+                         for tag in self.tags[:1 if data.name in heavy else None]]
         self.witnesses = {tag: Account(f"witness:{{{tag}}}", tag, WITNESS) for tag in self.tags}
         queue = replace(QUEUE, shows_repeats=len(deployment.sites) == 1)
         self.queues = {site.name: Account(f"queue-of-{site.name}:{{{self.tags[-1]}}}",
