@@ -134,5 +134,27 @@ TEST(OneWriter, cuts_and_failovers_change_nothing) { compare(false, 24); }
 
 TEST(OneWriter, overflows_change_nothing) { compare(true, 6); }
 
+TEST(OneWriter, its_own_value_is_no_rival_when_it_comes_back_in_a_replay) {
+  TestSites sites(3, true);
+  for (TestSite& site : sites) site.start();
+  const auto write_and_overflow = [&](std::size_t site, const TestWords& words) {
+    (void)sites[site].call(words);
+    sites[site].maintain(0);
+    sites.advance(1);
+  };
+  (void)sites[0].call({"SADD", "k", "x"});
+  (void)sites[1].take(sites[0], SIZE_MAX);
+  sites[1].maintain(0);
+  write_and_overflow(2, {"INCR", "other"});
+  sites[1].copy(sites[2]);
+  write_and_overflow(0, {"SADD", "k", "y"});
+  sites[0].copy(sites[1]);
+  EXPECT_TRUE(sites.settle());
+  for (TestSite& site : sites) {
+    EXPECT_EQ(site.call({"SCARD", "k"}), ":2\r\n");
+    EXPECT_EQ(site.dropped, "");
+  }
+}
+
 }  // namespace
 }  // namespace banyan::active

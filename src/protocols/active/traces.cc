@@ -116,6 +116,9 @@ Traces::SlotTraces Traces::compacted(const SlotTraces& traces) {
 
 void Traces::add(const Section& section, const Progress& known) {
   asked_.clear();
+  const Cover cover = section.cover().value_or(Cover());
+  const Slots obsolete =
+      cover.has_whole_keys ? cover.writes.without(known.lacking(cover.writes)) : Slots();
   Edit last;
   for (const Write& write : Writes(section)) {
     const Record record{.owner = owner_of(section.site, write.database),
@@ -123,7 +126,8 @@ void Traces::add(const Section& section, const Progress& known) {
                         .cell = write.name == short_name("flushdb") ? 1U : 0U};
     const auto counts = [&](Slot slot) {
       return section.had->at(slot) != nullptr &&
-             !(known.at(slot) && known.at(slot)->has(record.dot));
+             !(known.at(slot) && known.at(slot)->has(record.dot)) &&
+             (write.origin.writer != 0 || obsolete.at(slot) == nullptr);
     };
     for (auto slot = slots_.begin(); write.is_flush() && slot != slots_.end(); ++slot)
       if (counts(slot->first)) add(record, slot->first);
