@@ -131,8 +131,8 @@ void RedisOutput::go_on() {
     questions.add({"SELECT", std::to_string(last)}).add({"SELECT", std::to_string(home())});
     return ask(std::move(questions), &RedisOutput::on_selected);
   }
-  if (!pending_->batch.large_keys().empty())
-    return send_piece(pending_->batch.large_keys().front());
+  if (pending_->built < pending_->batch.large_keys().size())
+    return send_piece(pending_->batch.large_keys()[pending_->built]);
   questions.add({"MULTI"});
   if (pending_->flushes) questions.add({"FLUSHALL"});
   questions.bytes += pending_->batch.commands().bytes;
@@ -155,7 +155,7 @@ void RedisOutput::on_piece_sent(const Replies& replies) {
   if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end())
     return try_again({Errc::err, "the target returned an error: " + error->text});
   if (replies.back().text != record_) return on_unexpected_record(replies.back().text);
-  LargeKey& large = pending_->batch.large_keys().front();
+  LargeKey& large = pending_->batch.large_keys()[pending_->built];
   const std::span<const Value> results = replies[replies.size() - 3].items;
   if (results.empty()) {  // see on_sent()
     large.temporary.begin_again();
@@ -164,7 +164,7 @@ void RedisOutput::on_piece_sent(const Replies& replies) {
                                              resp::quoted(large.entry->key().substr(0, 128)),
                                              taken.error().text())});
   }
-  if (large.temporary.is_written()) pending_->batch.large_keys().pop_front();
+  if (large.temporary.is_written()) ++pending_->built;
   go_on();
 }
 
@@ -182,8 +182,9 @@ void RedisOutput::try_again(const Error& error) {
   is_watching_ = false;
   timer_ = loop_.call_after(kRetryPause, [this] { poll(); });
   if (!pending_) return owner_.on_trouble(error);
-  if (!pending_->batch.large_keys().empty())
-    pending_->batch.large_keys().front().temporary.begin_again();
+  // After a failover, the target may lack the last pieces of a value that had been built.
+  pending_->built = 0;
+  for (LargeKey& large : pending_->batch.large_keys()) large.temporary.begin_again();
   owner_.on_trouble(
       error.reworded(std::string(error.text()) + std::exchange(pending_->long_argument, {})));
 }

@@ -72,6 +72,7 @@ class RedisOutput final : public Output {
     bool flushes = false, is_ready = true;
     Done done;
     std::string long_argument = {};  // of the last transaction; see describe_long_argument()
+    std::size_t built = 0;           // of its large keys
   };
 
   void clear_if_due();

@@ -215,6 +215,19 @@ def test_the_relay_copies_values_that_exceed_the_limits_of_its_target(nodes: Nod
     assert target.call("TTL", "document") == -1 and target.call("TTL", KEY) > 90_000
 
 
+def test_the_relay_builds_a_value_again_if_a_failover_may_have_shortened_it(nodes: Nodes):
+    source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    fill(source, KINDS["list"], 8)
+    target.call("ACL", "SETUSER", "default", "-rename")
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_until(lambda: "NOPERM" in relay.log(), relay.log, 30)
+        [temporary] = target.call("KEYS", f"{KEY}:*")
+        for command in (["MULTI"], ["RPOP", temporary, 10], ["CLIENT", "KILL", "TYPE", "normal"],
+                        ["ACL", "SETUSER", "default", "+rename"], ["EXEC"]):
+            target.call(*command)
+        wait_equal(relay, target, source)
+
+
 def test_the_relay_names_a_key_that_it_cannot_divide(nodes: Nodes):
     source = nodes.banyan(repl_diskless_sync_delay=0)
     target = nodes.banyan(proto_max_bulk_len="1mb")
