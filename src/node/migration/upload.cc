@@ -17,7 +17,7 @@ Upload::Upload(const migration::Build& order, Bytes token)
 std::optional<Upload::Piece> Upload::next(store::Entry* entry, UnixMs now, bool is_kept) {
   constexpr int kBeginningsMax = 20;
   if (order_.is_whole || has_failed_ || entry == nullptr) return std::nullopt;
-  if (beginnings_ == 0 || !entry->is_marked()) {
+  if (std::exchange(marked_, entry) != entry || !entry->is_marked()) {
     if (++beginnings_ > kBeginningsMax || !migration::is_large(*entry)) return std::nullopt;
     temporary_.begin_again();
     entry->set_marked(true);

@@ -37,6 +37,8 @@ class Upload {
 
   const migration::Build order_;
   migration::TemporaryKey temporary_;
+  // It is only compared: SWAPDB can bring an entry that an earlier MIGRATE has left marked.
+  const store::Entry* marked_ = nullptr;
   UnixMs expiry_ = kNoExpiry;
   int beginnings_ = 0;
   bool is_renaming_ = false, has_failed_ = false;
