@@ -256,14 +256,14 @@ void save(FigureWriter& out, const VectorSet& set) {
   for_each_node([&](NodeId node) { return links.announce(set, node); });
   Lists lists;
   for_each_node([&](NodeId node) -> std::size_t {
-    constexpr std::size_t kWorkOfLink = 32;
+    constexpr std::size_t kWorkOfSavedLink = 32;
     const Element* const element = links.complete(set, node, lists);
     if (element == nullptr) return 0;
     out.text([&] { return std::string(element->name()); });
     if (outline.with_attributes != 0) out.text([&] { return std::string(element->attributes()); });
     out.text([&] { return std::string(components_of(element->vector())); });
     save_parameters(out, form, node, lists, scale_of(element->vector()), links);
-    return kWorkOfLink * lists[0].size();
+    return kWorkOfSavedLink * lists[0].size();
   });
 }
 
