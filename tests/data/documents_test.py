@@ -194,6 +194,8 @@ def test_a_document_moves_with_its_slot_while_it_changes(nodes: Nodes):
     (source, target), _ = make_cluster(nodes, 2, 0)
     key, slot = "b", slot_of("b")
     store(source, key, LARGE)
+    # The delay applies only to keys that no write has made the server copy.
+    source.call("MSET", *(f"{{b}}{number}" for number in range(1000)))
     source.call("CONFIG", "SET", "rdb-key-save-delay", 100_000_000)
     source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", my_id(target))
     for number in range(50):

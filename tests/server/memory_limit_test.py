@@ -1,5 +1,6 @@
 """What counts for `maxmemory`: a full cache keeps its keys while the server copies them."""
 import itertools
+import os
 
 from lib import cluster
 from lib.memory import MEGABYTE, WRITERS, figure, pieces, run_all
@@ -127,7 +128,8 @@ def test_a_cache_keeps_its_keys_while_the_writes_of_an_imported_slot_wait(nodes:
 
 def test_a_cache_keeps_its_keys_while_migrate_waits_with_a_large_value(nodes: Nodes):
     source, target = nodes.banyan(maxmemory_policy="allkeys-lru"), nodes.banyan()
-    run_all(source, [("RPUSH", "large", *pieces(100_000)) for _ in range(100)])
+    value = os.urandom(10 * MEGABYTE)  # a string travels whole, unlike a collection
+    source.call("SET", "large", value)
     source.call("CONFIG", "SET", "maxmemory", figure(source, "used_memory") + 3 * MEGABYTE)
     target.pause()
     with source.client(timeout_s=60) as tool:
@@ -136,7 +138,7 @@ def test_a_cache_keeps_its_keys_while_migrate_waits_with_a_large_value(nodes: No
         source.call("SET", "small", "v" * 200_000)
         target.resume()
         assert tool.answer() == "OK"
-    assert figure(source, "evicted_keys") == 0 and target.call("LLEN", "large") == 10_000
+    assert figure(source, "evicted_keys") == 0 and target.call("GET", "large") == value
     wait_for_empty_buffers(source)
 
 
