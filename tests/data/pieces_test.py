@@ -222,9 +222,10 @@ def test_the_relay_builds_a_value_again_if_a_failover_may_have_shortened_it(node
     with Relay(nodes, url(source), url(target)) as relay:
         wait_until(lambda: "NOPERM" in relay.log(), relay.log, 30)
         [temporary] = target.call("KEYS", f"{KEY}:*")
-        for command in (["MULTI"], ["RPOP", temporary, 10], ["CLIENT", "KILL", "TYPE", "normal"],
-                        ["ACL", "SETUSER", "default", "+rename"], ["EXEC"]):
-            target.call(*command)
+        with target.client() as client:
+            assert client.pipeline([
+                ("MULTI",), ("LTRIM", temporary, 0, 9), ("CLIENT", "KILL", "TYPE", "normal"),
+                ("ACL", "SETUSER", "default", "+rename"), ("EXEC",)])[-1][0] == "OK"
         wait_equal(relay, target, source)
 
 
