@@ -353,7 +353,7 @@ void PackedTable::grow() {
     if (weight_ + std::uint64_t{3} * 64 > weight_max) {
       const auto* next =
           reinterpret_cast<const char*>(head(bucket_count_ - std::bit_floor(bucket_count_)));
-      for (unsigned line = 0; line < 4; ++line) prefetch_line(next + line * 64UL);
+      for (unsigned line = 0; line < 4; ++line) prefetch_line(next, line * 64UL);
     }
     return;
   }
