@@ -143,10 +143,13 @@ TEST(OneWriter, its_own_value_is_no_rival_when_it_comes_back_in_a_replay) {
     sites.advance(1);
   };
   (void)sites[0].call({"SADD", "k", "x"});
+  (void)sites[0].call({"SET", "b", "in the first piece"});
   (void)sites[1].take(sites[0], SIZE_MAX);
   sites[1].maintain(0);
   write_and_overflow(2, {"INCR", "other"});
-  sites[1].copy(sites[2]);
+  const Slots first_piece = Slots::of(0, store::slot_of("k") - 1);
+  sites[1].copy(sites[2], first_piece);
+  sites[1].copy_next_piece(sites[2], Slots::all().without(first_piece));
   write_and_overflow(0, {"SADD", "k", "y"});
   sites[0].copy(sites[1]);
   EXPECT_TRUE(sites.settle());

@@ -137,6 +137,9 @@ class TestSite final : public Data {
   }
   void copy(TestSite& other, const Slots& slots = Slots::all()) {
     writer_ += 2;
+    copy_next_piece(other, slots);
+  }
+  void copy_next_piece(TestSite& other, const Slots& slots) {
     const std::string copy = make_copy(other.site().pack(slots), slots, other);
     Copy read = read_copy(copy);
     const std::size_t before = transactions;

@@ -117,8 +117,7 @@ Traces::SlotTraces Traces::compacted(const SlotTraces& traces) {
 void Traces::add(const Section& section, const Progress& known) {
   asked_.clear();
   const Cover cover = section.cover().value_or(Cover());
-  const Slots obsolete =
-      cover.has_whole_keys ? cover.writes.without(known.lacking(cover.writes)) : Slots();
+  const Slots obsolete = cover.has_whole_keys ? section.obsolete_in(known) : Slots();
   Edit last;
   for (const Write& write : Writes(section)) {
     const Record record{.owner = owner_of(section.site, write.database),

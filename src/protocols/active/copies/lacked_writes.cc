@@ -46,11 +46,11 @@ const LackedWrites::Source& LackedWrites::source(const Journal& journal, Journal
   if (source_ && source_->number == number) return *source_;
   Section section = journal.at(number);
   const Cover cover = section.cover().value_or(Cover());
+  Slots obsolete = section.obsolete_in(known_);
   const auto site = sites_.find(section.site);
   section.site = site != sites_.end() ? *site : *sites_.emplace(section.site).first;
   section.bytes = {};
-  source_ = {number, std::move(section), cover.has_whole_keys,
-             cover.writes.empty() ? Slots() : cover.writes.without(known_.lacking(cover.writes))};
+  source_ = {number, std::move(section), cover.has_whole_keys, std::move(obsolete)};
   return *source_;
 }
 

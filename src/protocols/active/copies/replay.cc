@@ -27,7 +27,7 @@ void Replay::remember(const KeyName& name, bool is_copied) {
     if (!entry->is_expired(data_.now()) &&
         site_of_last(site_.journal(), database, key, renews) == site_.name() &&
         (!is_copied || their_all_.find(has_, slot, database, key).key != 0))
-      out_.set_aside(database, whole_commands(key, entry));
+      renewed_[name] = whole_commands(key, entry);
     return;
   }
   keys_[name] = {.value = whole_commands(key, entry),
@@ -47,9 +47,8 @@ void Replay::add_our_steps(const Progress& merged) {
 }
 
 void Replay::add_steps(const Section& section) {
-  // If we have all that an earlier replay covers, its whole keys are obsolete.
   const Cover cover = section.cover().value_or(Cover());
-  const Slots obsolete = cover.writes.without(has_.lacking(cover.writes));
+  const Slots obsolete = section.obsolete_in(has_);
   for (const Write& write : Writes(section)) {
     const Dot dot{section.time, section.writer, write.position};
     const auto add = [&](auto& each, std::size_t word) {
@@ -98,6 +97,9 @@ void Replay::report_flushes(const Progress& merged) {
 }
 
 void Replay::write(const Progress& merged, Writer writer, bool has_functions, Block& out) {
+  for (const auto& [name, value] : renewed_)
+    if (differs(name.second, data_.find(name.first, name.second), value, data_.now()))
+      out_.set_aside(name.first, value);
   cover_.writes = has_.map(merged, [](Seen& ours, const Seen& theirs) {
     const Seen all = std::exchange(ours, {});
     for (const Dot& dot : all.dots())

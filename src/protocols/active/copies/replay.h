@@ -52,6 +52,7 @@ class Replay {
                               .without(theirs_.has.lacking(site_.confirmed()));
   const Traces our_trimmed_ = site_.traces().only(has_);
   std::map<KeyName, ReplayedKey> keys_;
+  std::map<KeyName, std::string> renewed_;  // our values that they may have let expire
   const std::map<std::string, std::string> libraries_ = data_.libraries();
   Cover cover_;
 };

@@ -32,6 +32,14 @@ std::optional<Cover> Section::cover() const {
   return found.writes.empty() ? std::nullopt : std::optional(std::move(found));
 }
 
+// A replay also covers the earlier pieces of the same copy, but those have no writes of their own.
+Slots Section::obsolete_in(const Progress& known) const {
+  return cover().value_or(Cover()).writes.map(known, [&](Seen& covered, const Seen& theirs) {
+    const auto is_known = [&](const Dot& dot) { return dot.writer == writer || theirs.has(dot); };
+    return std::ranges::all_of(covered.dots(), is_known);
+  });
+}
+
 void Section::add_to(Progress& progress) const {
   progress.add(*had, last(), floor);
   if (const std::optional<Cover> covered = cover()) progress.add(covered->writes);

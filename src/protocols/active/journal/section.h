@@ -62,6 +62,8 @@ struct Section {
   Dot last() const { return {time, writer, to}; }
   Progress needed() const;  // all writes that must be merged before this section
   std::optional<Cover> cover() const;
+  // Returns the slots in which the whole keys of a replay stand only for writes that `known` has.
+  Slots obsolete_in(const Progress& known) const;
   void add_to(Progress& progress) const;
   bool is_in(const Progress& progress) const {
     return had->is_one_span_like(progress) ? progress.spans()[0].seen.has(last())
