@@ -19,7 +19,7 @@ namespace banyan::documents {
 // The levels of containers that clients may create. Data from another server may have one more,
 // because Valkey allows that.
 inline constexpr std::size_t kDepthMax = 127, kStoredDepthMax = 128;
-// The text that clients may give a document. Earlier versions and the parser read up to 4 GiB.
+// Clients cannot make the text of a document longer. The parser reads up to 4 GiB, as in 0.4.0.
 inline constexpr std::size_t kTextBytesMax = std::size_t{2} << 30;
 
 class Document {

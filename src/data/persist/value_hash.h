@@ -28,7 +28,7 @@ constexpr bool is_packed_hash(RdbType type) {
 }
 Result<store::Entry*> load_packed_hash(RdbReader& reader, RdbType type, Bytes key,
                                        const LoadOptions& options);
-// For the other types of hashes.
+// Returns the loader of a hash that is not packed.
 std::unique_ptr<ValueLoader> hash_loader(RdbType type, Bytes key, const LoadOptions& options);
 
 }  // namespace banyan::persist

@@ -59,7 +59,7 @@ bool are_equal(const Operand& a, const Operand& b) {
                                                       : number_of(a) == number_of(b);
 }
 
-// For a list, the result is whether are_equal() holds for any item.
+// A list contains a value if are_equal() holds for any of its items.
 bool is_in(const Operand& a, const Operand& b) {
   if (b.kind != Kind::list)
     return a.kind == Kind::text && b.kind == Kind::text && b.text.contains(a.text);

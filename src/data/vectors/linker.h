@@ -35,7 +35,7 @@ class Linker {
   // Gives nodes their saved links, and begins an audit. Returns those that have lost too many.
   using SavedLists = std::function<void(const SavedGraph::Visit&)>;
   std::vector<NodeId> restore(const SavedLists& lists);
-  // The same for one link at a time, if its list has room.
+  // Gives a node one of its saved links, unless its list is full.
   void restore_link(NodeId from, unsigned level, NodeId to);
   void end_restoring();
   // Appends all nodes that this audit cannot reach, without waiting for tidy().

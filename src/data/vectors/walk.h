@@ -67,7 +67,7 @@ class Walk {
   std::vector<std::pair<NodeId, const char*>> next_;
   std::vector<Neighbour> found_, frontier_;  // heaps
   std::vector<Neighbour> starts_;            // of the level
-  // For widening: the nodes that were too far to be taken, and those that better ones displaced.
+  // A wider walk resumes with the nodes that were too far, and those that better ones displaced.
   std::vector<Neighbour> passed_over_, displaced_;
 };
 

@@ -28,7 +28,7 @@ class TemporaryKey {
 
   const std::string& name() const { return name_; }
   bool has_begun() const { return progress_.commands != 0; }
-  // Whether the last piece has been made. It may have failed, which take_results() tells.
+  // Returns true once the last piece has been made. take_results() tells whether it has failed.
   bool is_written() const { return is_written_; }
 
   // Appends the commands of the next transaction, and returns their number. The value must not have
