@@ -103,8 +103,8 @@ void Migration::upload_some() {
     const Worker::Inside inside(worker);
     dispatch::Dispatcher& dispatcher = worker.dispatcher();
     dispatcher.change(store::Keyspace::lock_of(key), [&] {
-      store::Entry* const entry =
-          commands::Database(dispatcher.context(), database_).place(key).entry();
+      const auto place = commands::Database(dispatcher.context(), database_).place(key);
+      store::Entry* const entry = place ? place.entry() : nullptr;
       if (entry != nullptr && !is_indexed_document(node_, *entry))
         piece = upload_->next(entry, worker.loop().unix_ms(), keeps_upload_);
       if (!piece && entry != nullptr) whole = copy_of(*entry, dispatcher.context().rdb_format);
