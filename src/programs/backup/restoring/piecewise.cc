@@ -212,17 +212,20 @@ Servers::Answer write_piecewise(Servers& servers, const DumpedKey& key, const st
 }
 
 // A server checks the commands of a transaction when it queues them. Without MULTI they would run.
+// A command without its arguments aborts the transaction, because the user may lack DISCARD.
 std::string try_piecewise(Servers& servers, const changes::Key& key, values::Type type,
                           bool replaces) {
+  const Servers::Answer empty =
+      servers.send_one({key, one_command({"MULTI"}).add({"EXEC"}), true, true});
+  if (std::string error = empty.error(); !error.empty()) return error;
   const std::string name = temporary_name(key.key, servers.deployment().slots);
   changes::Questions trial = one_command({"MULTI"});
-  const auto send = [&] {
-    return servers.send_one({key, changes::Questions(trial).add({"DISCARD"}), true, true}).error();
-  };
-  if (std::string error = send(); !error.empty()) return error;
   trial.add(sample_command(type, name)).add({"PEXPIREAT", name, "1"}).add({"DEL", name});
   trial.add({replaces ? "RENAME" : "RENAMENX", name, key.key});
-  return send();
+  const std::size_t tried = trial.count;
+  Servers::Answer answer = servers.send_one({key, trial.add({"DEL"}).add({"EXEC"}), true, true});
+  if (answer.replies && answer.replies->size() > tried) answer.replies->resize(tried);
+  return answer.error();
 }
 
 }  // namespace banyan::backup
