@@ -12,6 +12,9 @@ struct LargeKey {
   std::int64_t database;
   persist::OwnedEntry entry;
   migration::TemporaryKey temporary;
+  // Where the batch has the two commands that rename it.
+  std::uint32_t first_command = 0;
+  std::size_t first_byte = 0, bytes = 0;
 };
 
 // The views refer to the commands.

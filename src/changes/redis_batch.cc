@@ -42,6 +42,15 @@ bool has_expiring_fields(const store::Entry& entry) {
          values::HashView(entry.body()).soonest_expiry() != kNoExpiry;
 }
 
+void add_commands_of(const store::Entry& entry, Questions& to) {
+  persist::ValueProgress progress;
+  do {
+    progress.work = migration::kDivisionForAnyServer.bytes_min / 2;
+  } while (!persist::append_as_commands(to.bytes, entry, entry.key(),
+                                        {migration::kDivisionForAnyServer}, progress));
+  to.count += static_cast<std::uint32_t>(progress.commands);
+}
+
 std::string describe_failure(std::span<const Bytes> words, const KeyUse& use, const Value& error) {
   const std::string key =
       use.changed.empty() ? "" : " " + resp::quoted(use.changed[0].key.substr(0, 128));
@@ -161,19 +170,34 @@ void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int 
     held_bytes_ += (*entry)->memory_bytes();
     constexpr std::uint32_t kSlotsOfCodis = 1024;
     const std::string name = migration::temporary_name(key.key, purpose, kSlotsOfCodis);
-    large_keys_.push_back({database, *std::move(entry), migration::TemporaryKey(name)});
+    LargeKey& large =
+        large_keys_.emplace_back(database, *std::move(entry), migration::TemporaryKey(name),
+                                 commands_.count, commands_.bytes.size());
     commands_.add({"RENAME", name, key.key}).add({"PERSIST", key.key});
+    large.bytes = commands_.bytes.size() - large.first_byte;
   } else {
-    persist::ValueProgress progress;
-    do {
-      progress.work = migration::kDivisionForAnyServer.bytes_min / 2;
-    } while (!persist::append_as_commands(commands_.bytes, **entry, key.key,
-                                          {migration::kDivisionForAnyServer}, progress));
-    commands_.count += static_cast<std::uint32_t>(progress.commands);
+    add_commands_of(**entry, commands_);
   }
   if (key.meta.expires_at)
     commands_.add({"PEXPIREAT", key.key, std::to_string(*key.meta.expires_at)});
   mark_own(begin);
+}
+
+void RedisBatch::include_large_keys(std::size_t built) {
+  for (; !large_keys_.empty(); large_keys_.pop_back()) {
+    const LargeKey& large = large_keys_.back();
+    Questions whole;
+    if (large_keys_.size() <= built) whole.add({"DEL", large.temporary.name()});
+    add_commands_of(*large.entry, whole);
+    commands_.bytes.replace(large.first_byte, large.bytes, whole.bytes);
+    const auto shift = [&](std::uint32_t& at) {
+      if (at > large.first_command) at = at + whole.count - 2;
+    };
+    shift(commands_.count);
+    std::ranges::for_each(probes_, shift);
+    for (auto& [begin, end] : own_) shift(begin), shift(end);
+    for (Comparison& each : comparisons_) shift(each.at);
+  }
 }
 
 void RedisBatch::add_value(const Key& key, const Held& held) {

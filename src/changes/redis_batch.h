@@ -46,6 +46,8 @@ class RedisBatch {
   std::size_t size() const { return commands_.bytes.size() + held_bytes_; }
   // These must be built before the commands run.
   std::deque<LargeKey>& large_keys() { return large_keys_; }
+  // Makes the batch write these values itself, and delete the first `built` temporary keys.
+  void include_large_keys(std::size_t built);
   // The highest database that the batch selects.
   std::int64_t last_database() const { return last_database_; }
   Expiring expiring() const { return expiring_; }

@@ -63,7 +63,7 @@ void RedisOutput::clear_if_due() {
 void RedisOutput::add_key(Bytes, std::int64_t database, const persist::RdbKey& key, int version) {
   clear_if_due();
   // FLUSHALL would delete what was built before the batch.
-  const bool may_build = key.large != nullptr && !flushes_;
+  const bool may_build = key.large != nullptr && !flushes_ && may_build_;
   batch_.add_key(database, key, version,
                  may_build ? fmt::format("banyan-relay-{}-{}", token_, ++keys_) : "");
 }
@@ -151,9 +151,22 @@ void RedisOutput::send_piece(LargeKey& large) {
   ask(std::move(questions), &RedisOutput::on_piece_sent);
 }
 
+void RedisOutput::do_without_temporary_keys(Bytes refusal) {
+  pending_->batch.include_large_keys(pending_->built);
+  if (std::exchange(may_build_, false))
+    owner_.on_notice(fmt::format(
+        "the target does not allow building a large value under a temporary name, so each such "
+        "value is sent in one transaction ({})",
+        refusal));
+  is_watching_ = false;
+  poll();
+}
+
 void RedisOutput::on_piece_sent(const Replies& replies) {
   if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end())
-    return try_again({Errc::err, "the target returned an error: " + error->text});
+    return is_forbidden(*error)
+               ? do_without_temporary_keys(error->text)
+               : try_again({Errc::err, "the target returned an error: " + error->text});
   if (replies.back().text != record_) return on_unexpected_record(replies.back().text);
   LargeKey& large = pending_->batch.large_keys()[pending_->built];
   const std::span<const Value> results = replies[replies.size() - 3].items;
@@ -214,8 +227,13 @@ void RedisOutput::on_selected(const Replies& replies) {
 void RedisOutput::on_sent(const Replies& replies) {
   // The first error gives the reason why a transaction was refused. The last only reports the
   // refusal.
-  if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end())
+  if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end()) {
+    const auto at = static_cast<std::size_t>(error - replies.begin());  // MULTI comes first
+    const auto renames = [at](const LargeKey& each) { return at - each.first_command - 1 < 2; };
+    if (is_forbidden(*error) && std::ranges::any_of(pending_->batch.large_keys(), renames))
+      return do_without_temporary_keys(error->text);
     return try_again({Errc::err, "the target returned an error: " + error->text});
+  }
   const Value& results = replies[replies.size() - 3];
   const std::size_t skipped = pending_->flushes ? 1 : 0;
   if (replies.back().text == pending_->record) {

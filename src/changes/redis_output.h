@@ -87,6 +87,7 @@ class RedisOutput final : public Output {
   void send_piece(LargeKey& large);
   void on_piece_sent(const Replies& replies);
   void on_sent(const Replies& replies);
+  void do_without_temporary_keys(Bytes refusal);
   void on_delivered(std::span<const resp::Value> results);
   void on_unexpected_record(const std::string& record);
   void try_again(const Error& error);
@@ -114,7 +115,7 @@ class RedisOutput final : public Output {
   std::optional<std::set<std::string>> filled_by_;
   Instant rival_until_{};  // another relay is assumed to be active until then
   std::uint64_t batches_ = 0, keys_ = 0;
-  bool may_probe_ = true;
+  bool may_probe_ = true, may_build_ = true;
 
   RedisBatch batch_;
   // The replication ids of snapshots that have begun. Each is kept until the target has shown that

@@ -203,6 +203,35 @@ def test_migrate_misses_no_change_of_a_large_key(nodes: Nodes):
     assert target.call("DBSIZE") == 1
 
 
+def test_migrate_survives_the_end_of_a_large_key(nodes: Nodes):
+    source, target = nodes.banyan(), nodes.banyan()
+    for ending in (("DEL", KEY), ("PEXPIRE", KEY, 1), ("RENAME", KEY, "other"), ("FLUSHALL",)):
+        fill(source, KINDS["list"], 6)
+        target.call("CLIENT", "PAUSE", 60_000, "WRITE")
+        with source.client(timeout_s=120) as mover:
+            mover.send("MIGRATE", target.host, target.port, KEY, 0, 60_000)
+            wait_until(lambda: target.info("clients")["blocked_clients"] == "1",
+                       "the first piece waits")
+            source.call(*ending)
+            wait_until(lambda: not source.call("EXISTS", KEY), "the key has gone")
+            target.call("CLIENT", "UNPAUSE")
+            assert mover.answer() == "OK"
+        wait_until(lambda: target.call("DBSIZE") == 0, f"nothing is left after {ending[0]}")
+
+
+def test_the_relay_needs_no_rights_for_temporary_keys(nodes: Nodes):
+    source = nodes.banyan(repl_diskless_sync_delay=0)
+    fill(source, KINDS["list"], 6)
+    source.call("EXPIRE", KEY, 100_000)
+    source.call("MSET", "a", 1, "z", 2)
+    for rights in (("~*", "+@all", "-rename"), (f"~{KEY}", "~[az]", "~banyan-relay:*", "+@all")):
+        target = nodes.banyan()
+        with Relay(nodes, url(source), url_with(target, "relay", *rights)) as relay:
+            wait_equal(relay, target, source)
+            assert "in one transaction" in relay.log()
+        assert target.call("TTL", KEY) > 90_000 and target.call("KEYS", f"{KEY}:*") == []
+
+
 def test_the_relay_copies_values_that_exceed_the_limits_of_its_target(nodes: Nodes):
     source = nodes.banyan(repl_diskless_sync_delay=0)
     target = nodes.banyan(proto_max_bulk_len="1mb", client_query_buffer_limit="12mb")
@@ -218,14 +247,14 @@ def test_the_relay_copies_values_that_exceed_the_limits_of_its_target(nodes: Nod
 def test_the_relay_builds_a_value_again_if_a_failover_may_have_shortened_it(nodes: Nodes):
     source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
     fill(source, KINDS["list"], 8)
-    target.call("ACL", "SETUSER", "default", "-rename")
+    target.call("ACL", "SETUSER", "default", "-set")
     with Relay(nodes, url(source), url(target)) as relay:
         wait_until(lambda: "NOPERM" in relay.log(), relay.log, 30)
         [temporary] = target.call("KEYS", f"{KEY}:*")
         with target.client() as client:
             assert client.pipeline([
                 ("MULTI",), ("LTRIM", temporary, 0, 9), ("CLIENT", "KILL", "TYPE", "normal"),
-                ("ACL", "SETUSER", "default", "+rename"), ("EXEC",)])[-1][0] == "OK"
+                ("ACL", "SETUSER", "default", "+set"), ("EXEC",)])[-1][0] == "OK"
         wait_equal(relay, target, source)
 
 
@@ -253,3 +282,7 @@ def test_a_restore_builds_large_values_in_pieces(nodes: Nodes):
     rights = ("+restore", "+exists", "+info", "+select", "+hget", "+function", "~*")
     destination.succeed("restore", "--into", url_with(plain, "restorer", *rights))
     assert plain.call("LLEN", "list") == len(items)
+    careful = nodes.banyan(proto_max_bulk_len="1mb")
+    destination.succeed("restore", "--into",
+                        url_with(careful, "restorer", "~*", "+@all", "-discard"))
+    assert sorted(careful.call("KEYS", "*")) == [b"document", b"list"]
