@@ -3,6 +3,7 @@
 #include "base/amounts.h"
 #include "commands/keys/dump_codec.h"
 #include "data/values/hash_value.h"
+#include "programs/backup/restoring/live_indexes.h"
 
 namespace banyan::backup {
 namespace {
@@ -84,7 +85,14 @@ Result<> LiveTarget::begin() {
   for (const auto& [address, state] : check_.primaries())
     if (state.room && !(state.evicts && options_.allows_eviction))
       needs_[address] = check_.needs().contains(address) ? check_.needs().at(address) : 0;
-  for (const TargetCheck::SavedIndexes& saved : check_.indexes()) TRY_DO(define_indexes(saved));
+  for (const TargetCheck::SavedIndexes& saved : check_.indexes()) {
+    for (const std::string& name : saved.existing)
+      if (!options_.replaces) outcome_.existing.add(kIndexSubject, name);
+    TRY_DO(define_indexes(servers_, saved, options_.replaces,
+                          [this](Bytes name, const Servers::Answer& answer) {
+                            return judge(kIndexSubject, name, answer);
+                          }));
+  }
   return {};
 }
 
@@ -199,37 +207,6 @@ Result<> LiveTarget::add_function(const std::string& name, Bytes code) {
   return {};
 }
 
-// The public commands are used, because an entry of the catalog would lose against a later drop of
-// its index. In a cluster, one primary passes each command on, and the others find it done.
-Result<> LiveTarget::define_indexes(const TargetCheck::SavedIndexes& saved) {
-  std::vector<search::Words> commands, aliases;
-  for (const auto& [name, entry] : saved.catalog.entries()) {
-    if (entry.target && saved.catalog.find_index(name) != nullptr)
-      aliases.push_back(
-          {options_.replaces ? "FT.ALIASUPDATE" : "FT.ALIASADD", name, *entry.target});
-    if (entry.definition == nullptr) continue;
-    if (saved.existing.contains(name) && !options_.replaces) {
-      outcome_.existing.add(kIndexSubject, name);
-      continue;
-    }
-    if (saved.existing.contains(name)) commands.push_back({"FT.DROPINDEX", name});
-    search::Words& words = commands.emplace_back(entry.definition->words());
-    words.insert(words.begin(), {"FT.CREATE", name});
-  }
-  commands.insert(commands.end(), aliases.begin(), aliases.end());
-  for (const search::Words& words : commands) {
-    Servers::Request request{.key = {saved.database, ""}, .may_repeat = true};
-    request.commands.add(words);
-    TRY(const Servers::Answers answers, servers_.send_to_each_primary(request));
-    const Bytes done = words[0] == "FT.DROPINDEX" ? "Unknown index name" : "already exists";
-    const auto failed = std::ranges::find_if(answers, [&](const Servers::Answer& answer) {
-      return !answer.error().empty() && !answer.error().ends_with(done);
-    });
-    if (failed != answers.end()) TRY_DO(judge(kIndexSubject, words[1], *failed));
-  }
-  return {};
-}
-
 // A failover can undo writes. The count finds a missing key, but not an old or a partial value.
 Result<> LiveTarget::check_primaries() {
   TRY(const PrimaryStates now, read_primaries(servers_));
@@ -281,7 +258,10 @@ Result<> LiveTarget::finish() {
   TRY_DO(
       written_.read(progress, [this](std::int64_t, Bytes records) { return count_keys(records); }));
   TRY_DO(count_keys(last_written_));
-  return check_primaries();
+  TRY_DO(check_primaries());
+  for (const TargetCheck::SavedIndexes& saved : check_.indexes())
+    TRY_DO(await_indexes(servers_, saved, repository_.console));
+  return {};
 }
 
 }  // namespace banyan::backup

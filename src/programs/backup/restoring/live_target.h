@@ -44,7 +44,6 @@ class LiveTarget final : public Target {
   }
   Result<bool> add_large_key(const Item& item, const store::Entry& entry);
   Result<> begin();
-  Result<> define_indexes(const TargetCheck::SavedIndexes& saved);
   Result<> send_batch();
   Result<> await_batch();
   Result<> take(const Item& item, const Servers::Answer& answer);

@@ -1,0 +1,114 @@
+#include "programs/backup/restoring/live_indexes.h"
+
+#include <thread>
+
+namespace banyan::backup {
+namespace {
+
+Result<Servers::Answers> send_everywhere(Servers& servers, unsigned database,
+                                         const search::Words& words) {
+  Servers::Request request{.key = {database, ""}, .may_repeat = true};
+  request.commands.add(words);
+  return servers.send_to_each_primary(request);
+}
+
+// A new index must find the keys that the target has already.
+search::Definition with_scan(search::Definition definition) {
+  definition.skips_scan = false;
+  return definition;
+}
+
+// Only a server of Banyan tells its definitions. For other targets the catalog is empty.
+Result<search::Catalog> read_catalog(Servers& servers, unsigned database) {
+  TRY(const Servers::Answers answers, send_everywhere(servers, database, {"FT._CATALOG"}));
+  search::Catalog all;
+  for (const Servers::Answer& answer : answers)
+    if (answer.error().empty())
+      all.merge(search::Catalog::decode(answer.replies->front().text).value_or(search::Catalog()));
+  return all;
+}
+
+std::vector<search::Words> plan_commands(const TargetCheck::SavedIndexes& saved,
+                                         const search::Catalog& theirs, bool replaces) {
+  std::vector<search::Words> commands, aliases;
+  for (const auto& [name, entry] : saved.catalog.entries()) {
+    if (entry.target && saved.catalog.find_index(name) != nullptr)
+      aliases.push_back({replaces ? "FT.ALIASUPDATE" : "FT.ALIASADD", name, *entry.target});
+    if (entry.definition == nullptr || (saved.existing.contains(name) && !replaces)) continue;
+    const search::Catalog::Entry* const present = theirs.find(name);
+    if (present != nullptr && present->definition != nullptr &&
+        with_scan(*present->definition) == with_scan(*entry.definition))
+      continue;
+    if (saved.existing.contains(name)) commands.push_back({"FT.DROPINDEX", name});
+    search::Words& words = commands.emplace_back(with_scan(*entry.definition).words());
+    words.insert(words.begin(), {"FT.CREATE", name});
+    for (const auto& [alias, its] : theirs.entries())
+      if (its.target == name && saved.catalog.find_index(alias) == nullptr)
+        aliases.push_back({"FT.ALIASUPDATE", alias, name});
+  }
+  commands.insert(commands.end(), aliases.begin(), aliases.end());
+  return commands;
+}
+
+// The reply to FT.INFO is a list of names and values.
+const resp::Value& member_of(const resp::Value& pairs, Bytes name) {
+  static const resp::Value none;
+  for (std::size_t i = 0; i + 1 < pairs.items.size(); i += 2)
+    if (pairs.items[i].text == name) return pairs.items[i + 1];
+  return none;
+}
+
+// An index that the target has refused was reported then.
+Result<bool> is_built(Servers& servers, unsigned database, const std::string& name) {
+  TRY(const Servers::Answers answers, send_everywhere(servers, database, {"FT.INFO", name}));
+  bool is_complete = true;
+  for (const Servers::Answer& answer : answers) {
+    TRY_IN(const changes::Replies& replies, answer.replies, "ask about the index " + name);
+    const resp::Value& info = replies.front();
+    if (info.is_error() && info.text.starts_with("TRYAGAIN"))
+      return fail(fmt::format("cannot tell whether the index {} is complete: {}", name, info.text));
+    if (member_of(member_of(info, "Index Errors"), "background indexing status")
+            .text.starts_with("OOM"))
+      return fail(fmt::format(
+          "the keys are restored, but the index {} does not fit into the memory of the target",
+          name));
+    const resp::Value& indexing = member_of(info, "indexing");
+    is_complete &= indexing.integer == 0 && indexing.text != "1";
+  }
+  return is_complete;
+}
+
+}  // namespace
+
+// The public commands are used, because an entry of the catalog would lose against a later drop of
+// its index. In a cluster, one primary passes each command on, and the others find it done.
+Result<> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, bool replaces,
+                        const Judge& judge) {
+  search::Catalog theirs;
+  if (replaces && !saved.existing.empty()) {
+    TRY(theirs, read_catalog(servers, saved.database));
+  }
+  for (const search::Words& words : plan_commands(saved, theirs, replaces)) {
+    TRY(const Servers::Answers answers, send_everywhere(servers, saved.database, words));
+    const Bytes done = words[0] == "FT.DROPINDEX" ? "Unknown index name" : "already exists";
+    const auto failed = std::ranges::find_if(answers, [&](const Servers::Answer& answer) {
+      return !answer.error().empty() && !answer.error().ends_with(done);
+    });
+    if (failed != answers.end()) TRY_DO(judge(words[1], *failed));
+  }
+  return {};
+}
+
+Result<> await_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, Console& console) {
+  for (const auto& [name, entry] : saved.catalog.entries())
+    for (int attempt = 1; entry.definition != nullptr; ++attempt) {
+      TRY(const bool is_complete, is_built(servers, saved.database, name));
+      if (is_complete) break;
+      if (console.is_stopping) return fail(fmt::format("the index {} is not complete yet", name));
+      if (attempt % 100 == 10) console.say(fmt::format("Waiting for the index {}.", name));
+      std::this_thread::sleep_for(100ms);
+    }
+  return {};
+}
+
+}  // namespace banyan::backup
