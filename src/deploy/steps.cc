@@ -104,6 +104,15 @@ NextStep wait_for_leases(const View& view, const Seen& next) {
   return make_step(Step::Kind::wait, "Waiting until {} gives leases again.", young->name);
 }
 
+NextStep wait_for_indexes(const View& view) {
+  const Seen* const busy = first_where(
+      view, [](const Seen& member) { return member.is_up() && member.facts.is_indexing; });
+  if (busy == nullptr) return std::nullopt;
+  return make_step(
+      Step::Kind::wait, "Waiting for {} to build its indexes{}.", busy->name,
+      busy->facts.indexes.empty() ? "" : fmt::format(" ({} %)", busy->facts.indexes[0].percent));
+}
+
 // Replicas come first, then primaries, which hand their role over, and then Sentinels.
 NextStep restart_next(const View& view) {
   const std::vector<const Seen*> outdated = members_where(view, &Seen::is_outdated);
@@ -188,7 +197,7 @@ Step next_step(const View& view) {
   // The restarts may bring the memory that a move of slots lacks.
   if (NextStep step = mode.reshape(view))
     return step->kind == Step::Kind::blocked ? restart_next(view).value_or(*step) : *step;
-  for (const auto change : {restart_next, mode.finish, wait_for_disks})
+  for (const auto change : {wait_for_indexes, restart_next, mode.finish, wait_for_disks})
     if (NextStep step = change(view)) return *step;
   return {.text = "The servers are as described."};
 }

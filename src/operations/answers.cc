@@ -124,6 +124,19 @@ void take_partner_field(Facts& facts, Bytes name, Bytes value) {
                   .is_unheard = lag_s >= kUnheardS});
 }
 
+void take_search_field(Facts& facts, Bytes name, Bytes value) {
+  if (name == "search_number_of_indexes") facts.index_count = number_of(value);
+  if (name == "search_blocked_by_slot") facts.open_slot = number_of(value);
+  if (name == "search_used_memory_indexes") facts.index_memory = number_of(value);
+  if (const std::size_t text = value.find(",name=");
+      info_index(name, "search_index") && text != Bytes::npos)
+    facts.indexes.push_back({.name = std::string(value.substr(text + 6)),
+                             .state = std::string(info_item(value, "state")),
+                             .percent = number_of(info_item(value, "percent")),
+                             .failures = number_of(info_item(value, "failures")),
+                             .memory = number_of(info_item(value, "memory"))});
+}
+
 void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   const struct {
     Bytes name;
@@ -159,7 +172,9 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (info_index(name, "master")) facts.watched.emplace_back(info_item(value, "name"));
   if (name == "role") facts.is_replica = value == "slave";
   if (name == "loading") facts.is_loading = value == "1";
-  if (name == "reads_refusal") facts.reads_refusal = value;
+  if (name == "reads_refusal") facts.is_indexing = value.starts_with("INDEXING");
+  if (name == "reads_refusal" && !facts.is_indexing) facts.reads_refusal = value;
+  take_search_field(facts, name, value);
   if (name == "writes_refusal") facts.writes_refusal = value;
   if (name == "master_host") primary.host = value;
   if (name == "master_port") primary.port = value;

@@ -44,6 +44,10 @@ struct Facts {
   struct LinkError {               // of a link that is failing now
     std::string peer, name, text;  // `name` is that of the group or the site
   };
+  struct Index {  // INFO lists only the notable ones
+    std::string name, state;
+    std::int64_t percent = 0, failures = 0, memory = 0;
+  };
   std::string run_id = {}, version = {}, zone = {}, config_file = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
@@ -87,7 +91,12 @@ struct Facts {
   std::int64_t tool_commands = -1;  // their share in `commands`; -1: the server does not report it
   // Why the server refuses reads or writes. Empty if it serves them, or does not report this.
   std::string reads_refusal = {}, writes_refusal = {};
-  bool reports_service = false;  // it tells these itself
+  // It serves reads, but cannot search until it has built its indexes. It is then not ready.
+  bool is_indexing = false;
+  std::int64_t index_count = 0, index_memory = 0;
+  std::vector<Index> indexes = {};
+  std::optional<std::int64_t> open_slot = {};  // it blocks all searches
+  bool reports_service = false;                // it tells these itself
   // In quorum mode: the server's name as a voter, the names of all voters, and whether the server
   // still has every write that it acknowledged.
   std::string voter = {}, voters = {};

@@ -213,6 +213,7 @@ void judge_node(const Scene& scene, const std::string& address, const Node& node
   if (node.is_sentinel) return;
   judge_copy(scene, address, node, to);
   judge_storage(scene, address, node, to);
+  judge_indexes(scene, address, node, to);
   if (!node.facts.is_replica) judge_site(scene, address, node, to);
 }
 

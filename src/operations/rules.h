@@ -19,6 +19,7 @@ using Findings = std::vector<Finding>;
 // The nodes, proxies and machines that do not answer, or answer with an error.
 void judge_silence(const Scene& scene, std::span<const ProxyView> proxies, Findings& to);
 // What one node that answers reports about itself and its links.
+void judge_indexes(const Scene& scene, const std::string& address, const Node& node, Findings& to);
 void judge_node(const Scene& scene, const std::string& address, const Node& node, Findings& to);
 // The certificates of all nodes and proxies, and the passwords of a group.
 void judge_certificates(const Scene& scene, std::span<const ProxyView> proxies, Findings& to);

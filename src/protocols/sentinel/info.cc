@@ -74,6 +74,7 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (name == "role") info.is_replica = value == "slave";
   if (resp::info_index(name, "db")) info.has_keys = true;
   if (name == "loading") info.is_loading = value == "1";
+  if (name == "reads_refusal") info.is_indexing = value.starts_with("INDEXING");
   if (resp::info_index(name, "slave")) add_replica(value, info.replicas);
   if (resp::info_index(name, "refused_replica")) add_replica(value, info.refused_replicas);
   if (name == "better_replica") add_replica(value, info.better_replicas);

@@ -22,6 +22,7 @@ struct Info {
   std::int64_t offset = 0;        // how much data it has
   bool has_keys = false;
   bool is_loading = false;       // its data, from a file
+  bool is_indexing = false;      // it cannot search yet
   bool is_handing_over = false;  // it is running FAILOVER
   bool has_quorum = false;       // repl-ack-mode quorum
   bool is_voter = false;         // and it is in repl-voters

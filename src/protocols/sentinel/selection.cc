@@ -216,7 +216,8 @@ Peer* select_replica(Group& group, const Step& step) {
     const bool is_outdone = std::ranges::any_of(
         candidates, [&](const Peer* other) { return has_less(group, *replica, *other); });
     return std::tuple(is_outdone, !is_promoted_by_hand(info), !shares_history(group, *replica),
-                      info.priority, -info.offset, Bytes(replica->run_id));
+                      order.is_coordinated && info.is_indexing, info.priority, -info.offset,
+                      info.is_indexing, Bytes(replica->run_id));
   };
   Peer* const best = candidates.empty() ? nullptr : std::ranges::min(candidates, {}, rank);
 

@@ -12,6 +12,7 @@
 // A replica whose history is contained in that of another comes last, unless both have followed the
 // primary to its end. Next, one that a person has promoted goes first, then those with the history
 // of the last primary, then the lowest priority number, the most data and the lowest run id.
+// A replica that cannot search yet comes after those with the same data, and last in a handover.
 //
 // A primary that is down because it has handed its role over is different. Its successor is chosen
 // if that leads; otherwise the primary itself, unless a replica has more of its data.
