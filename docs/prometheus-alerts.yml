@@ -105,6 +105,22 @@ groups:
           summary: >-
             {{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory and will
             refuse writes when it is full. Raise maxmemory, delete keys or add a shard.
+      - alert: BanyanIndexFailed
+        expr: redis_search_indexes_failed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            An index does not fit into the memory of {{ $labels.instance }}, so its searches fail.
+            `INFO search` names it. Raise maxmemory, delete keys or drop the index.
+      - alert: BanyanIndexRejectsKeys
+        expr: increase(redis_search_errors_indexing_failures[10m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Clients keep writing keys that an index of {{ $labels.instance }} must leave out.
+            `FT.INFO` names the last key and the reason.
       - alert: BanyanPersistenceFailing
         expr: >-
           redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0

@@ -29,7 +29,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
           *entry.definition == *decoded->entries().at(name).definition);
   (void)search::Scope::decode(input);
   if (const Result<search::Part> part = search::Part::decode(input))
-    for (const search::Row& row : part->found.rows)
+    for (Unpacker in(part->rows); !in.is_at_end();) {
+      search::Row row;
+      search::unpack_row(in, row);
       for (const search::Value& value : row) (void)value.items();
+      for (int kind = 0; kind <= std::to_underlying(search::Reduction::Kind::first); ++kind) {
+        search::Grouping groups({}, {{static_cast<search::Reduction::Kind>(kind)}}, SIZE_MAX);
+        std::int64_t work = 0;
+        (void)groups.add_partial(row, work);
+        for (search::Row out; groups.emit(out, false, work) != search::Emitted::all;) {
+        }
+      }
+    }
   return 0;
 }

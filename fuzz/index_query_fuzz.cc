@@ -47,7 +47,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   Result<search::Found> found = shard.query(words);
   if (!found) return 0;
   CHECK(aggregates || (found->rows.size() <= found->total && found->total <= 2));
-  const std::string encoded = search::Part{.found = *std::move(found)}.encode();
+  std::string encoded = search::Part{.total = found->total}.encode();
+  found->rows.move_to(encoded);
   CHECK(search::Part::decode(encoded)->encode() == encoded);
   return 0;
 }

@@ -61,6 +61,8 @@ CASES: dict[str, list[Series]] = {
         {"redis_memory_used_bytes": 85, "redis_memory_max_bytes": 100} | NO_EVICTION,
         {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 0} | NO_EVICTION,
         {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100} | PRIMARY],
+    "IndexFailed": pair("redis_search_indexes_failed", 1, 0),
+    "IndexRejectsKeys": pair("redis_search_errors_indexing_failures", GROWING, 7),
     "PersistenceFailing": pair("redis_aof_last_write_status", 0, 1, redis_rdb_last_bgsave_status=1),
     "ConnectionsRejected": pair("redis_rejected_connections_total", GROWING, 7),
     "WritesDropped": pair("banyan_dropped_writes_files", 1, 0),
@@ -187,6 +189,7 @@ def is_healthy(port: int) -> bool:
 
 def test_the_rules_fit_the_metrics_of_real_programs(nodes: Nodes):
     primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    primary.call("FT.CREATE", "books", "SCHEMA", "title", "TEXT")
     replica.follow(primary)
     of_sentinel, of_proxy, of_relay = free_port(), free_port(), free_port()
     sentinel = start_sentinel(nodes, primary, f"metrics-port {of_sentinel}")

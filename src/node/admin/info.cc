@@ -38,6 +38,7 @@ constexpr Section kSections[] = {
     {"links", "Links", if_any, links_info},
     {"cpu", "CPU", by_default, cpu_info},
     {"modules", "Modules", by_default, modules_info},
+    {"search", "Search", if_any, search_info},
     {"commandstats", "Commandstats", with_all, command_stats_info},
     {"errorstats", "Errorstats", by_default, error_stats_info},
     {"latencystats", "Latencystats", with_all, latency_stats_info},
@@ -73,6 +74,7 @@ bool is_wanted(const Section& section, const Call& call) {
   if (call.size() == 1) return section.shown <= if_any;
   for (std::size_t i = 1; i < call.size(); ++i) {
     if (call.is(i, section.name)) return true;
+    if (call.is(i, "modules") && section.name == "search") return true;  // as in Redis
     if (call.is(i, "default") && section.shown <= if_any) return true;
     if ((call.is(i, "all") || call.is(i, "everything")) && section.shown != by_name) return true;
   }

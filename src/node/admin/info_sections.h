@@ -36,7 +36,8 @@ std::string server_info(Node& node);
 std::string clients_info(Node& node);
 std::string memory_info(Node& node);
 std::string persistence_info(Node& node);  // info_persistence.cc
-std::string links_info(Node& node);        // info_links.cc
+std::string search_info(Node& node);
+std::string links_info(Node& node);  // info_links.cc
 std::string stats_info(Node& node);
 std::string cpu_info(Node& node);
 std::string command_stats_info(Node& node);

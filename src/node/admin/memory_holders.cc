@@ -23,31 +23,17 @@ std::uint64_t rest_of(std::uint64_t whole, std::uint64_t part) {
   return whole - std::min(whole, part);
 }
 
-std::uint64_t search_index_bytes(Node& node) {
-  double bytes = 0;
-  for (unsigned database = 0; database < node.keyspace().database_count(); ++database) {
-    const search::Indexes* const indexes = node.search().indexes_of(database);
-    if (indexes == nullptr) continue;
-    for (const auto& [name, entry] : indexes->catalog().entries()) {
-      const search::Index* const index = entry.definition ? indexes->find(name) : nullptr;
-      if (index == nullptr) continue;
-      const search::Figures figures = indexes->figures_of(*index);
-      bytes += figures.posting_bytes + figures.document_bytes + figures.vector_bytes;
-    }
-  }
-  return static_cast<std::uint64_t>(bytes);
-}
-
 // The data are what is left of the allocated memory after all that is known to be something else.
 MemoryHolders holders_of(Node& node, const MemoryFigures& m, bool is_for_budget) {
   const log::Figures log = node.log().figures();
   const std::uint64_t interpreters = node.eviction().interpreter_bytes();
   const auto being_freed =
       static_cast<std::uint64_t>(std::max<std::int64_t>(node.metrics().bytes_to_free, 0));
-  const std::uint64_t uncounted_log =
-      rest_of(m.not_counted, m.transfers + interpreters + m.receipts + m.site + m.compressors);
+  const std::uint64_t queries = node.search().query_bytes();
+  const std::uint64_t uncounted_log = rest_of(
+      m.not_counted, m.transfers + interpreters + m.receipts + m.site + m.compressors + queries);
   MemoryHolders holders = {
-      {"indexes", search_index_bytes(node)},
+      {"indexes", static_cast<std::uint64_t>(node.search().survey().sums.memory_bytes())},
       {"clients", rest_of(m.clients_normal, m.clients_shared) + m.tracking},
       {"cluster_links", m.cluster_links},
       {"scripts", m.scripts + m.functions + (is_for_budget ? interpreters : 0)},
@@ -61,6 +47,7 @@ MemoryHolders holders_of(Node& node, const MemoryFigures& m, bool is_for_budget)
                                    {"site_journal", rest_of(m.site, traces)},
                                    {"site_tombstones", traces},
                                    {"receipts", m.receipts},
+                                   {"queries", queries},
                                    {"lazyfree", being_freed}});
   }
   std::uint64_t data =

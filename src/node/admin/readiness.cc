@@ -6,6 +6,7 @@
 #include "node/clients/worker.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 #include "protocols/cluster/comeback.h"
 
 namespace banyan::node {
@@ -18,6 +19,7 @@ dispatch::Service readiness_of(Node& node) {
   if (node.sentinel() != nullptr) return {};
   dispatch::Service service =
       dispatch::service_of(node.shared(), node.main_worker().loop().precise_now());
+  if (service.reads) service.reads = node.search().readiness();
   if (const std::string& error = node.replication().dropped_writes().error(); !error.empty())
     service.reads = fail(Errc::custom, "MISCONF " + error);
   if (const std::string& awaited = node.replication().guardian().awaited(); !awaited.empty())

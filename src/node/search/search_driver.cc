@@ -1,9 +1,15 @@
 #include "node/search/search_driver.h"
 
+#include "base/amounts.h"
+
 namespace banyan::node {
 
-SearchDriver::SearchDriver(Node& node)
-    : node_(node), cursors_(hash_bytes(node.run_id(), {1, 1})), links_(node) {}
+SearchDriver::SearchDriver(Node& node, FindUsage find_usage)
+    : node_(node),
+      find_usage_(std::move(find_usage)),
+      cursors_(hash_bytes(node.run_id(), {1, 1})),
+      links_(node),
+      turns_(node.env().main_loop()) {}
 
 const search::Catalog& SearchDriver::catalog_of(unsigned database) const {
   static const search::Catalog none;
@@ -27,27 +33,115 @@ std::vector<std::shared_ptr<const search::Definition>> SearchDriver::json_defini
   return all;
 }
 
-// A query must not make a cache evict most of its keys.
-std::size_t SearchDriver::query_bytes_max() const {
-  constexpr std::size_t kLeast = 4UL << 20, kMost = 1UL << 30;
-  return std::clamp(node_.main_worker().dispatcher().context().memory_limit / 4, kLeast, kMost);
+// ---- Memory.
+
+search::Account SearchDriver::account() const {
+  constexpr std::size_t kLeast = 4UL << 20;
+  const std::size_t limit = node_.main_worker().dispatcher().context().memory_limit;
+  return {std::max(kLeast, std::min(limit / 4, room_for_queries_.load())), account_.bytes};
 }
+
+search::Room SearchDriver::find_room() const {
+  const auto [used, limit] = find_usage_();
+  return {limit - used, limit / 32, node_.env().thread_memory().bytes()};
+}
+
+void SearchDriver::free_later(search::Indexes::Gone gone) {
+  if (gone.empty()) return;
+  store::Charge charge(passing_);
+  for (const auto& index : gone)
+    charge.add(static_cast<std::int64_t>(index->figures().memory_bytes()));
+  node_.env().main_loop().offload(
+      [charge = std::move(charge), old = std::move(gone)]() mutable {
+        old.clear();
+        charge.set(0);
+      },
+      [] {});
+}
+
+void SearchDriver::tick(std::size_t room_for_queries) {
+  cursors_.close_idle(node_.main_worker().loop().now());
+  links_.close_idle(node_.main_worker().loop().now());
+  room_for_queries_ = room_for_queries;
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    if (const search::Indexes* const indexes = indexes_of(database);
+        indexes != nullptr && indexes->must_tend_failures())
+      return node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
+}
+
+void SearchDriver::tend_failures() {
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    if (search::Indexes* const indexes = indexes_of(database))
+      free_later(indexes->tend_failures(node_.env().unix_ms()));
+  is_scanning_.store(true);
+  node_.wake_main();
+}
+
+// ---- What operators see.
+
+search::Indexes::Census SearchDriver::census() const {
+  search::Indexes::Census all;
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    if (const search::Indexes* const indexes = indexes_of(database)) indexes->add_to(all);
+  return all;
+}
+
+// A primary must keep its clients while it builds an index that another site has just defined.
+Result<> SearchDriver::readiness() const {
+  const search::Indexes::Census all = census();
+  const std::size_t count = node_.policy().is_replica ? all.unready : all.reloading;
+  if (count == 0) return {};
+  return fail(Errc::custom, fmt::format("INDEXING This server cannot search until it has built {}.",
+                                        counted(count, "index", "indexes")));
+}
+
+const SearchDriver::Survey& SearchDriver::survey() {
+  constexpr std::size_t kFewIndexes = 100;
+  const Instant now = node_.env().main_loop().precise_now();
+  if (survey_.indexes > kFewIndexes && now < next_survey_) return survey_;
+  next_survey_ = now + 1s;
+  survey_ = {};
+  std::optional<Survey::Listed> largest;
+  std::vector<Survey::Listed> incomplete, failing;
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
+    if (indexes_of(database) == nullptr) continue;
+    indexes_of(database)->for_each([&](const search::Index& index, const search::Figures& figures) {
+      ++survey_.indexes;
+      survey_.sums.add(figures);
+      const auto listed = [&] { return Survey::Listed{database, index.name(), figures}; };
+      if (index.build)
+        incomplete.insert(index.has_failed() ? incomplete.begin() : incomplete.end(), listed());
+      else if (figures.failures != 0)
+        failing.push_back(listed());
+      else if (figures.memory_bytes() >= survey_.largest_bytes)
+        largest = listed();
+      survey_.largest_bytes = std::max(survey_.largest_bytes, figures.memory_bytes());
+    });
+  }
+  survey_.notable = std::move(incomplete);
+  if (largest) survey_.notable.push_back(*std::move(largest));
+  std::ranges::move(failing, std::back_inserter(survey_.notable));
+  return survey_;
+}
+
+// ---- Changes of definitions, and the work between commands.
 
 void SearchDriver::merge(unsigned database, const search::Catalog& change,
                          const search::Indexes::Merging& how) {
   store::TableSet& tables = node_.keyspace().database(database);
+  const auto report = [this](Bytes error) { node_.logger().warning("{}.", error); };
   if (tables.observer() == nullptr)
-    tables.set_observer(
-        std::make_unique<search::Indexes>(node_.keyspace(), tables, has_work_, passing_));
+    tables.set_observer(std::make_unique<search::Indexes>(
+        node_.keyspace(), tables,
+        search::Indexes::Host{has_work_, passing_, [this] { return find_room(); }, report}));
   search::Indexes& indexes = *indexes_of(database);
-  auto gone = indexes.merge(change, how);
-  if (!gone.empty())
-    node_.env().main_loop().offload([old = std::move(gone)]() mutable { old.clear(); }, [] {});
-  // A small database is thus indexed before the reply.
-  std::int64_t work = 4 * search::kWorkOfSlice;
+  free_later(indexes.merge(change, how));
+  // A small database is thus indexed before the reply. A file may define thousands of indexes,
+  // which then share one scan.
+  std::int64_t work = node_.policy().loading ? 0 : 4 * search::kWorkOfSlice;
   for (const auto& [name, entry] : change.entries())
-    if (search::Index* const index = indexes.find(name))
-      (void)indexes.prepare(*index, how.now, work, true);
+    if (const search::Index* const index = indexes.find(name); index != nullptr && work > 0)
+      indexes.scan_for(*index, how.now, work);
   is_scanning_.store(true);
   node_.wake_main();
 }
@@ -56,7 +150,8 @@ void SearchDriver::adopt(const search::Catalogs& catalogs,
                          const std::map<std::uint64_t, search::SavedGraphs>& graphs) {
   for (const auto& [database, catalog] : catalogs.by_database)
     merge(static_cast<unsigned>(database), catalog,
-          {.now = node_.env().unix_ms(),
+          {.is_loading = true,
+           .now = node_.env().unix_ms(),
            .graphs = graphs.contains(database) ? &graphs.at(database) : nullptr});
 }
 
@@ -71,7 +166,11 @@ bool SearchDriver::do_work(Worker& worker) {
     search::Indexes* const indexes = indexes_of(database);
     if (indexes == nullptr) continue;
     settle(*indexes, now);
-    if (scans) has_more |= scan(*indexes, now, work);
+    if (scans) {
+      const Instant began = worker.loop().precise_now();
+      has_more |= scan(*indexes, now, work);
+      build_time_ += worker.loop().precise_now() - began;
+    }
     has_graphs |= indexes->has_graphs();
   }
   if (has_more) is_scanning_.store(true);
@@ -120,7 +219,7 @@ bool SearchDriver::scan(search::Indexes& indexes, UnixMs now, std::int64_t& work
     if (work <= 0) return true;
     const store::LockSet partition = store::lock_of_table(*table);
     node_.keyspace().lock(partition);
-    indexes.scan_table(*table, now, work);
+    indexes.scan_partition(*table % node_.keyspace().partition_count(), now, work);
     node_.keyspace().unlock(partition);
   }
   return false;

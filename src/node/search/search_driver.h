@@ -8,6 +8,7 @@
 #include "node/clients/worker.h"
 #include "node/node.h"
 #include "node/search/shard_links.h"
+#include "search/coordinator/turns.h"
 #include "search/index/indexes.h"
 #include "search/requests/cursors.h"
 #include "search/schema/changes.h"
@@ -16,7 +17,9 @@ namespace banyan::node {
 
 class SearchDriver {
  public:
-  explicit SearchDriver(Node& node);
+  // Returns the bytes of data and indexes, and up to how many a build may go. Any worker calls it.
+  using FindUsage = std::function<std::pair<std::int64_t, std::int64_t>()>;
+  SearchDriver(Node& node, FindUsage find_usage);
 
   // Any worker, inside the gate. The result is null if the database has never had an index.
   search::Indexes* indexes_of(unsigned database) const {
@@ -27,8 +30,12 @@ class SearchDriver {
   std::map<unsigned, std::string> catalogs() const;
   // Returns the definitions of all indexes on JSON. The caller is inside the gate.
   std::vector<std::shared_ptr<const search::Definition>> json_definitions() const;
-  // The memory that one query may use.
-  std::size_t query_bytes_max() const;
+  search::Account account() const;
+  search::Indexes::Census census() const;
+  // Returns an error while queries wait for an index that clients could use before, or elsewhere.
+  Result<> readiness() const;
+  // The memory of queries and cursors. Any thread.
+  std::uint64_t query_bytes() const { return account_.bytes->load(); }
   // The memory that the graphs are about to free. Any thread.
   std::uint64_t passing_bytes() const { return passing_->bytes(); }
 
@@ -38,6 +45,26 @@ class SearchDriver {
   void adopt(const search::Catalogs& catalogs,
              const std::map<std::uint64_t, search::SavedGraphs>& graphs = {});
 
+  // The figures of all indexes. Alone on the node. With many indexes they may be a second old.
+  struct Survey {
+    struct Listed {
+      unsigned database;
+      std::string name;
+      search::Figures figures;
+    };
+    std::size_t indexes = 0;
+    search::Figures sums = {};
+    double largest_bytes = 0;
+    // First those that are not complete, then the largest, then those that leave keys out.
+    std::vector<Listed> notable = {};
+  };
+  const Survey& survey();
+
+  // The time that the main worker has spent on scans. Alone on the node.
+  Duration build_time() const { return build_time_; }
+
+  // Ten times a second, on the main worker, with what the budget has left for queries.
+  void tick(std::size_t room_for_queries);
   // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
   bool on_turn(Worker& worker) {
     return (has_work_.load() ||
@@ -46,23 +73,40 @@ class SearchDriver {
   }
 
   search::Cursors& cursors() { return cursors_; }  // any thread
-  ShardLinks& links() { return links_; }           // the main worker
+  // These two belong to the main worker.
+  ShardLinks& links() { return links_; }
+  search::Turns& turns() { return turns_; }
+
+  // Of the queries that have run on this node's keys.
+  struct {
+    std::atomic<std::uint64_t> running = 0, ended = 0, failed = 0, microseconds = 0;
+  } queries;
 
  private:
   bool do_work(Worker& worker);
   void settle(search::Indexes& indexes, UnixMs now);
   bool scan(search::Indexes& indexes, UnixMs now, std::int64_t& work);
   void begin_linking();
+  search::Room find_room() const;
+  void free_later(search::Indexes::Gone gone);
+  void tend_failures();
 
   Node& node_;
+  const FindUsage find_usage_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
   std::atomic<bool> wants_linking_ = false;
   const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
+  const search::Account account_;
+  std::atomic<std::size_t> room_for_queries_ = SIZE_MAX;  // within the budget
+  Survey survey_;
+  Duration build_time_{};
+  Instant next_survey_{};
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;
   bool is_linking_ = false;
   search::Cursors cursors_;
   ShardLinks links_;
+  search::Turns turns_;
 };
 
 // Returns an error if an index of the catalog has a path that is not valid.

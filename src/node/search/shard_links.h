@@ -2,6 +2,7 @@
 // answer. They log in with masterauth.
 //
 // Invariants   A connection carries one request at a time, so that a long query delays no other.
+//              search::Turns limits how many there are.
 // Threads      The main worker's.
 // Failure      The callback gets an error if the connection fails or the time is over. A refused
 //              login is passed on as the reply.

@@ -169,12 +169,28 @@ std::uint64_t Eviction::bytes_not_counted() const {
   return std::min(log.all_bytes(), log.bytes_beyond_backlog() + kFreeBacklogBytes) +
          node_.keyspace().snapshots().memory()->bytes() + interpreter_bytes() +
          compressors_->bytes() + node_.shared().receipts.memory_bytes() +
-         (site ? site->memory_bytes() : 0);
+         node_.search().query_bytes() + (site ? site->memory_bytes() : 0);
 }
 
 std::int64_t Eviction::counted_bytes() const {
   const std::uint64_t not_counted = bytes_not_counted(), used = node_.env().allocated_bytes();
   return static_cast<std::int64_t>(used - std::min(not_counted, used));
+}
+
+// Without a limit on the data, a build may go on until the process is short of memory.
+std::pair<std::int64_t, std::int64_t> Eviction::usage_for_builds() const {
+  const std::int64_t program = std::min(MemoryBudget::kProgramBytes * 3 / 4, budget_.total / 4);
+  std::int64_t limit = (budget_.total / 10 * 9 - program) / 11 * 10;
+  if (budget_.limit != 0 &&
+      !(node_.policy().is_replica && node_.settings().replication.ignore_maxmemory))
+    limit = std::min(limit, budget_.limit);
+  return {counted_bytes() - bytes_being_freed(), limit};
+}
+
+std::size_t Eviction::room_for_queries() const {
+  const auto others =
+      static_cast<std::int64_t>(node_.env().allocated_bytes() - node_.search().query_bytes());
+  return static_cast<std::size_t>(std::max(budget_.spare(others), budget_.transit_min()));
 }
 
 std::uint64_t Eviction::interpreter_bytes() const {

@@ -76,6 +76,9 @@ class Eviction final : public dispatch::MemoryLimit {
   std::int64_t counted_bytes() const;
   // In the background: deleted values, and what the graphs of vectors no longer need.
   std::int64_t bytes_being_freed() const;
+  // See SearchDriver::FindUsage and SearchDriver::tick().
+  std::pair<std::int64_t, std::int64_t> usage_for_builds() const;
+  std::size_t room_for_queries() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
  private:

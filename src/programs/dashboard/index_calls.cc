@@ -29,7 +29,8 @@ class DashboardErrand final : public search::Errand {
   DashboardErrand(ApiContext& context, std::int64_t database, client::Words words,
                   OnIndexReply on_reply)
       : Errand(context.env.main_loop(), std::move(words),
-               {kCoordinationTime, kCoordinationBytesMax,
+               {kCoordinationTime,
+                {kCoordinationBytesMax},
                 [](const search::Definition&, bool) { return Result<>(); }}),
         context_(context),
         database_(database),

@@ -415,8 +415,7 @@ void Server::tick() {
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
-  search_.cursors().close_idle(main_worker().loop().now());
-  search_.links().close_idle(main_worker().loop().now());
+  search_.tick(eviction_.room_for_queries());
   sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)

@@ -150,7 +150,7 @@ class Server final : public Node {
   Persistence persistence_;
   Shutdown shutdown_;
   Migrations migrations_;
-  SearchDriver search_{*this};
+  SearchDriver search_{*this, [this] { return eviction_.usage_for_builds(); }};
   std::unique_ptr<ClusterDriver> cluster_driver_;  // null: not in cluster mode
   std::unique_ptr<SentinelDriver> sentinel_;       // null: this node holds data
   OomScore oom_score_;

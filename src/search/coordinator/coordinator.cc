@@ -13,6 +13,8 @@ namespace {
 
 // Even without a timeout, shards that do not answer are not asked for longer than this.
 constexpr Duration kRetriesMax = 30s;
+// Deleting the keys of an index takes as long as it must, so the timeout begins anew afterwards.
+constexpr Duration kPurgeMax = 600s;
 // A shard has the same timeout, and its own error explains more than ours would.
 constexpr Duration kGrace = 500ms;
 
@@ -49,12 +51,14 @@ Coordinator::Coordinator(Words command, Settings settings, Instant now, UnixMs u
     if (request && request->timeout) timeout = *request->timeout;
   }
   if (command_ <= Command::info) begin_gathering();
-  deadline_ = now + (timeout > 0us ? timeout : std::chrono::hours(24 * 365));
+  timeout_ = timeout > 0us ? timeout : std::chrono::hours(24 * 365);
+  deadline_ = now + timeout_;
   last_retry_ = std::min(deadline_, now + kRetriesMax);
 }
 
 Duration Coordinator::patience(Instant now) const {
-  return std::max(deadline_ - now, 0us) + kGrace;
+  const bool purges = change_ && phase_ == Phase::gathering;
+  return std::max(deadline_ - now, purges ? kPurgeMax : 0us) + kGrace;
 }
 
 void Coordinator::begin_gathering() {
@@ -140,8 +144,8 @@ Result<> Coordinator::take(std::size_t shard, const resp::Value& reply) {
     if (part.slots.none() || (part.slots & ~missing_).any()) return {};
     missing_ &= ~part.slots;
   }
-  for (const Row& row : part.found.rows) part_bytes_ += memory_of(row);
-  if (part_bytes_ > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
+  part_bytes_ += part.rows.size();
+  TRY_DO(holding_.resize(part_bytes_));
   // The order of the parts decides between equal rows, and must not depend on who replied first.
   const auto order = [&](const Part& each) { return each.slots._Find_first(); };
   if (layout_.slot_count == 0) part.slots = Slots().set(shard % kClusterSlots);
@@ -154,6 +158,12 @@ Coordinator::Next Coordinator::settle(Result<Next> next) {
   if (next) return *next;
   error_ = std::move(next).error();
   return Next::answer;
+}
+
+Coordinator::Next Coordinator::give_up(Bytes error) {
+  return settle(fail(Errc::custom, may_have_changed_
+                                       ? fmt::format("UNCERTAIN{}", error.substr(error.find(' ')))
+                                       : std::string(error)));
 }
 
 Coordinator::Next Coordinator::end_round(Instant now) {
@@ -208,6 +218,8 @@ Result<Coordinator::Next> Coordinator::end_gathering(Instant now) {
     return retry(now, what);
   }
   obstacle_.clear();
+  if (change_) last_retry_ = std::max(last_retry_, now + std::min(timeout_, kRetriesMax));
+  deadline_ = std::max(deadline_, last_retry_);
   const auto differs = [&](const Part& part) { return part.catalog != parts_[0].catalog; };
   if (std::ranges::none_of(parts_, differs)) return combine();
   phase_ = Phase::comparing;
@@ -227,27 +239,48 @@ Result<Coordinator::Next> Coordinator::combine() {
   const Catalog::Named* const index = catalog_.find_index(words_[1]);
   if (index == nullptr) return no_such_index(words_[0], words_[1]);
   TRY_DO(settings_.permit(*index->second.definition, false));
-  Found all;
-  for (Part& part : parts_) {
-    all.total += part.found.total;
-    std::ranges::move(part.found.rows, std::back_inserter(all.rows));
-  }
-  parts_.clear();
   if (command_ == Command::info) {
-    for (const Row& row : all.rows) figures_.add(row);
+    Row row;
+    for (const Part& part : parts_) {
+      Unpacker in(part.rows);
+      unpack_row(in, row);
+      if (!in.is_good()) return damaged_part();
+      figures_.add(row);
+    }
     return Next::answer;
   }
+  for (const Part& part : parts_) total_ += part.total;
   TRY(request_, parse_request(views_of(words_), index->second.definition.get()));
-  pipeline_.emplace(request_.stages_of_coordinator(), std::move(all), settings_.bytes_max);
+  pipeline_.emplace(request_.stages_of_coordinator(), holding_.bytes_max());
   return work(deadline_);
+}
+
+Result<bool> Coordinator::run_pipeline() {
+  std::int64_t work = kWorkOfSlice;
+  for (Row row; !parts_.empty(); parts_.pop_front()) {
+    const Part& part = parts_.front();
+    for (Unpacker in(Bytes(part.rows).substr(pushed_bytes_)); !in.is_at_end();) {
+      if (pipeline_->is_satisfied()) break;
+      if (work <= 0) return false;
+      unpack_row(in, row);
+      if (!in.is_good()) return damaged_part();
+      const std::size_t end = part.rows.size() - in.rest().size();
+      work -= 10 + static_cast<std::int64_t>(end - std::exchange(pushed_bytes_, end)) / 16;
+      TRY_DO(part.is_partial ? pipeline_->push_partial(row, work) : pipeline_->push(row, work));
+    }
+    part_bytes_ -= part.rows.size();
+    pushed_bytes_ = 0;
+  }
+  return pipeline_->finish(work);
 }
 
 Coordinator::Next Coordinator::work(Instant now) {
   if (now > deadline_) return settle(fail_as_redis("Timeout limit was reached"));
-  std::int64_t work = kWorkOfSlice;
-  const Result<bool> is_done = pipeline_->advance(work);
-  if (!is_done) return settle(std::unexpected(is_done.error()));
-  return *is_done ? Next::answer : Next::work;
+  return settle([&]() -> Result<Next> {
+    TRY(const bool is_done, run_pipeline());
+    TRY_DO(holding_.resize(part_bytes_ + pipeline_->memory_bytes()));
+    return is_done ? Next::answer : Next::work;
+  }());
 }
 
 void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes user,
@@ -263,9 +296,10 @@ void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes
     case Command::query:
       break;
   }
-  if (const Result<> written = cursors.answer(reply, request_, pipeline_->take(), user, now);
-      !written)
-    reply.error(written.error());
+  (void)holding_.resize(0);  // a cursor takes the rows over
+  const Result<> written =
+      cursors.answer(reply, request_, pipeline_->take(total_), settings_.account, user, now);
+  if (!written) reply.error(written.error());
 }
 
 }  // namespace banyan::search

@@ -51,7 +51,7 @@ class Coordinator {
  public:
   struct Settings {
     Duration timeout{};  // unless the command has its own; 0 means that there is none
-    std::size_t bytes_max = 0;
+    Account account = {};
     Permit permit = {};
   };
   struct Ask {
@@ -73,6 +73,8 @@ class Coordinator {
   void on_reply(std::size_t shard, const Result<resp::Value>& reply);
   Next end_round(Instant now);
   Next work(Instant now);
+  // Takes the place of a round. `error` begins with TRYAGAIN.
+  Next give_up(Bytes error);
   void write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes user, Instant now);
 
  private:
@@ -86,6 +88,7 @@ class Coordinator {
   Result<Next> end_gathering(Instant now);
   Result<Next> end_comparing();
   Result<Next> combine();
+  Result<bool> run_pipeline();
   Result<Next> retry(Instant now, Bytes what);
   void begin_gathering();
   Next settle(Result<Next> next);
@@ -93,15 +96,17 @@ class Coordinator {
   const Words words_;
   const Settings settings_;
   const UnixMs unix_now_;
+  Holding holding_{settings_.account};
   Command command_ = Command::change;
   Phase phase_ = Phase::comparing;
+  Duration timeout_;
   Instant deadline_, last_retry_;
   Layout layout_;
   std::string obstacle_;  // why the last shard that failed has not answered
   bool is_round_whole_ = false;
 
   Slots missing_;
-  std::vector<Part> parts_;
+  std::deque<Part> parts_;
   std::size_t part_bytes_ = 0;
   std::size_t comparisons_ = 0;
 
@@ -114,6 +119,8 @@ class Coordinator {
 
   Request request_;
   std::optional<Pipeline> pipeline_;
+  std::size_t pushed_bytes_ = 0;  // of the rows of the first part
+  std::uint64_t total_ = 0;
   Figures figures_;
   std::optional<Error> error_;
 };

@@ -3,6 +3,7 @@
 namespace banyan::search {
 
 void Errand::go_on(Coordinator::Next next) {
+  turn_ = nullptr;
   switch (next) {
     case Coordinator::Next::round:
       return begin_round();
@@ -20,6 +21,18 @@ void Errand::go_on(Coordinator::Next next) {
 }
 
 void Errand::begin_round() {
+  if (turns_ != nullptr) turn_ = turns_->try_take();
+  if (turns_ == nullptr || turn_ != nullptr) return ask_shards();
+  turns_->wait(coordinator_.patience(loop_.now()),
+               [this, self = shared_from_this()](Turns::Turn turn) {
+                 turn_ = std::move(turn);
+                 within_owner([this] {
+                   turn_ != nullptr ? ask_shards() : go_on(coordinator_.give_up(Turns::kRefusal));
+                 });
+               });
+}
+
+void Errand::ask_shards() {
   const std::vector<Coordinator::Ask> asks = coordinator_.begin_round(find_layout());
   awaited_ = asks.size();
   if (asks.empty()) return go_on(coordinator_.end_round(loop_.now()));

@@ -7,6 +7,7 @@
 
 #include "base/env.h"
 #include "search/coordinator/coordinator.h"
+#include "search/coordinator/turns.h"
 
 namespace banyan::search {
 
@@ -24,8 +25,10 @@ class Errand : public std::enable_shared_from_this<Errand> {
  protected:
   using OnReply = std::move_only_function<void(const Result<resp::Value>&)>;
 
-  Errand(Loop& loop, Words command, Coordinator::Settings settings)
+  // With `turns`, each round waits for one.
+  Errand(Loop& loop, Words command, Coordinator::Settings settings, Turns* turns = nullptr)
       : loop_(loop),
+        turns_(turns),
         coordinator_(std::move(command), std::move(settings), loop.now(), loop.unix_ms()) {}
 
   // Runs each step, so that a driver can take the locks that the other functions need.
@@ -38,9 +41,12 @@ class Errand : public std::enable_shared_from_this<Errand> {
  private:
   void go_on(Coordinator::Next next);
   void begin_round();
+  void ask_shards();
   void on_reply(std::size_t shard, const Result<resp::Value>& reply);
 
   Loop& loop_;
+  Turns* const turns_;
+  Turns::Turn turn_;
   Coordinator coordinator_;
   std::size_t awaited_ = 0;
 };

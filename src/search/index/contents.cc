@@ -110,7 +110,14 @@ void Contents::enter(Dictionary& dictionary, const Edit& edit, std::vector<Occur
       return std::pair(text_of(a), a.position) < std::pair(text_of(b), b.position);
     });
   const auto field = static_cast<std::uint32_t>(edit.field);
-  for (auto each = all.begin(); each != all.end();) {
+  for (auto each = all.begin(), fetched = each; each != all.end();) {
+    if (each >= fetched && all.size() > 1) {
+      std::array<std::uint64_t, Dictionary::kPrefetchedMax> hashes{};
+      std::size_t count = 0;
+      for (fetched = each; fetched != all.end() && count < hashes.size(); ++fetched)
+        hashes[count++] = fetched->hash;
+      dictionary.prefetch(std::span(hashes).first(count));
+    }
     const Bytes term = text_of(*each);
     positions_.clear();
     for (std::uint32_t previous = 0; each != all.end() && same_bytes(text_of(*each), term); ++each)

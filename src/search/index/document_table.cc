@@ -34,13 +34,13 @@ DocId DocumentTable::add(Bytes key, std::uint64_t hash) {
   key_bytes_ += key.size();
   const DocId doc = number * kWindowSize + offset;
   first_free_ = doc + 1;
-  slots_.of(hash).insert(hash, doc);
+  slots_.insert(hash, doc);
   return doc;
 }
 
 bool DocumentTable::erase(DocId doc, std::uint64_t hash) {
   CHECK(!is_live(doc));
-  slots_.of(hash).erase(hash, doc);
+  slots_.erase(hash, doc);
   key_bytes_ -= at(doc).key_size;
   at(doc) = {};
   first_free_ = std::min(first_free_, doc);

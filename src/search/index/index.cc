@@ -13,13 +13,14 @@ void Index::report(const Note& note) {
     return;
   std::erase_if(watches_, [&](const std::weak_ptr<Watch>& weak) {
     const std::shared_ptr<Watch> watch = weak.lock();
-    if (watch != nullptr) note(*watch);
+    if (watch != nullptr && !watch->before_change) note(*watch);
     return watch == nullptr;
   });
 }
 
-Index::Index(std::shared_ptr<const Definition> definition, const HashSecret& secret)
-    : documents_(definition->score),
+Index::Index(Bytes name, std::shared_ptr<const Definition> definition, const HashSecret& secret)
+    : name_(name),
+      documents_(definition->score),
       contents_(secret, [this](const Dictionary& dictionary, Bytes term) {
         report([&](Watch& watch) { watch.new_terms.emplace_back(&dictionary, term); });
       }) {
@@ -35,6 +36,7 @@ void Index::extend(std::shared_ptr<const Definition> definition) {
   contents_.set_definition(its);
   while (sources_.size() < its.fields.size())
     sources_.emplace_back(its.fields[sources_.size()].path, its.is_json);
+  has_graphs_ = std::ranges::any_of(its.fields, &Field::has_graph);
   watches_.clear();
   if (its.filter.empty()) return;
   filter_loads_.clear();
@@ -96,12 +98,14 @@ void Index::update(const store::Key& key, Bytes before, const store::Entry* entr
   report([doc](Watch& watch) { watch.documents.push_back(doc); });
   const bool was_live = documents_.is_live(doc);
   if (was_live) read(before, was_as_of, before_);
+  captured_size_ = before.size();
   if (!due) {
     change(doc, was_live ? &before_ : nullptr, nullptr);
     if (documents_.erase(doc, key.hash)) contents_.clear_window(doc / kWindowSize);
     return;
   }
   capture(*entry, captured_);
+  captured_size_ = captured_.size();
   read(captured_, as_of, after_);
   change(doc, was_live ? &before_ : nullptr, admits(*entry, after_, as_of) ? &after_ : nullptr);
   captured_.size() > 64 * 1024 ? std::string().swap(captured_) : captured_.clear();
@@ -116,11 +120,14 @@ void Index::update(const store::Key& key, Bytes before, const store::Entry* entr
   due_.emplace(*due, doc);
 }
 
-std::size_t Index::refresh(const store::Key& key, const store::Entry& entry, UnixMs now) {
+std::int64_t Index::refresh(const store::Key& key, const store::Entry& entry, UnixMs now) {
   std::string before;
-  capture(entry, before);
+  if (documents_.find(key.text, key.hash) != kNoDoc) {
+    if (may_have_readers()) before_change(key, entry);
+    capture(entry, before);
+  }
   update(key, before, &entry, now);
-  return before.size();
+  return work_of(captured_size_);
 }
 
 // A null pointer means that the document was not live, or is not any more.
@@ -165,8 +172,21 @@ DocId Index::first_due(UnixMs now) const {
   return !due_.empty() && due_.begin()->first < now ? due_.begin()->second : kNoDoc;
 }
 
-std::shared_ptr<Watch> Index::begin_watch() const {
+void Index::before_change(const store::Key& key, const store::Entry& entry) const {
+  const DocId doc = documents_.find(key.text, key.hash);
   const std::lock_guard lock(watches_mutex_);
+  bool has_readers = false;
+  for (const std::weak_ptr<Watch>& each : watches_)
+    if (const std::shared_ptr<Watch> watch = each.lock(); watch && watch->before_change) {
+      has_readers = true;
+      if (doc != kNoDoc) watch->before_change(doc, entry);
+    }
+  may_have_readers_.store(has_readers, std::memory_order_relaxed);
+}
+
+std::shared_ptr<Watch> Index::begin_watch(bool reads_rows) const {
+  const std::lock_guard lock(watches_mutex_);
+  if (reads_rows) may_have_readers_.store(true, std::memory_order_relaxed);
   std::erase_if(watches_, [](const std::weak_ptr<Watch>& each) { return each.expired(); });
   auto watch = std::make_shared<Watch>();
   watches_.push_back(watch);
@@ -190,6 +210,7 @@ Figures Index::figures() const {
   contents_.add_figures(figures);
   figures.documents = documents_.live_count();
   figures.document_bytes = static_cast<double>(documents_.memory_bytes());
+  if (build && build->failure) figures.build_error = build->failure->error;
   return figures;
 }
 

@@ -4,12 +4,13 @@
 // Vocabulary   The *scan* visits the keys that existed before the index or one of its fields. A
 //              document is indexed *as of* a time, without the fields of its hash that had expired
 //              by then, and is *due* when the next one expires. A *watch* collects the changes that
-//              a query misses while it lets other clients run.
+//              a query misses while it lets other clients run, or calls the query before each.
 // Invariants   The contents are those of the live documents, with the values that they had at their
 //              last update.
 // Threads      None. Indexes (indexes.h) has the lock.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include "data/store/keyspace.h"
@@ -21,44 +22,60 @@ namespace banyan::search {
 struct Watch {
   std::vector<DocId> documents;
   std::vector<std::pair<const Dictionary*, std::string>> new_terms;
+  // If this is set, the lists stay empty. The calls for one index never overlap.
+  std::function<void(DocId doc, const store::Entry& entry)> before_change;
 };
 
 class Index {
  public:
-  struct Scan {
-    std::uint32_t table = 0;
-    std::uint64_t cursor = 0, keys_seen = 0;
+  // The state of an index that the scan has not completed yet.
+  struct Build {
+    struct Failure {
+      std::string error;         // for queries
+      std::int64_t room_wanted;  // for another attempt
+    };
     // Queries may answer from a part of the keys only where a client has just defined the index.
     bool allows_queries = false;
+    std::size_t complete_fields = 0;  // those that the index had before FT.ALTER
+    bool follows_load = false;        // clients have been able to use the index before
+    std::optional<Failure> failure = {};
   };
 
-  Index(std::shared_ptr<const Definition> definition, const HashSecret& secret);
+  Index(Bytes name, std::shared_ptr<const Definition> definition, const HashSecret& secret);
 
   // The definition must extend the present one. All watches end.
   void extend(std::shared_ptr<const Definition> definition);
   const Definition& definition() const { return *definition_; }
-  bool covers(const store::Entry& entry) const {
-    return entry.type() == (definition_->is_json ? values::Type::document : values::Type::hash) &&
-           definition_->covers(entry.key());
+  const std::string& name() const { return name_; }
+  bool has_graphs() const { return has_graphs_; }
+  bool has_type_of(const store::Entry& entry) const {
+    return entry.type() == (definition_->is_json ? values::Type::document : values::Type::hash);
   }
 
-  // Requires: covers(entry).
+  // Requires: has_type_of(entry).
   void capture(const store::Entry& entry, std::string& out) const;
   // `before` is the capture of the key at its last update, and is not read if the key was not
   // indexed. `entry` is null if the key has gone or is not covered.
   void update(const store::Key& key, Bytes before, const store::Entry* entry, UnixMs now);
   // The same for an entry that has not changed since its last update, if there was one. Returns
-  // the size of its indexed values.
-  std::size_t refresh(const store::Key& key, const store::Entry& entry, UnixMs now);
+  // the work that it has taken (rows/pipeline.h).
+  std::int64_t refresh(const store::Key& key, const store::Entry& entry, UnixMs now);
+  // An estimate, which takes the size of tags and vectors from the previous update.
+  std::int64_t work_of_removal(DocId doc) const {
+    return work_of(std::max(captured_size_, 8UZ * documents_.at(doc).length));
+  }
   // Returns whether the key is indexed with all fields.
   bool has(const store::Key& key) const;
   // Returns kNoDoc if no document is due.
   DocId first_due(UnixMs now) const;
 
   // The index reports to the watch for as long as the caller keeps it. Several queries may call
-  // these two functions at once.
-  std::shared_ptr<Watch> begin_watch() const;
+  // these two functions at once. With `reads_rows`, the caller sets Watch::before_change.
+  std::shared_ptr<Watch> begin_watch(bool reads_rows) const;
   bool reports_to(const std::shared_ptr<Watch>& watch) const;
+  // Several writers may call these two functions at once. The first needs no lock.
+  bool may_have_readers() const { return may_have_readers_.load(std::memory_order_relaxed); }
+  void before_change(const store::Key& key, const store::Entry& entry) const;
 
   const DocumentTable& documents() const { return documents_; }
   const Contents& contents() const { return contents_; }
@@ -72,7 +89,17 @@ class Index {
   double mean_length() const;
   Figures figures() const;
 
-  std::optional<Scan> scan;  // nullopt once it is complete
+  // Queries can use so many fields, counted from the first.
+  std::size_t usable_fields() const {
+    return !build || build->allows_queries ? sources_.size() : build->complete_fields;
+  }
+
+  bool has_failed() const { return build && build->failure; }
+
+  // These members are kept by Indexes.
+  std::optional<Build> build;
+  std::size_t passing_bytes = 0;
+  bool may_need_linking = false, follows_keys = true;
 
  private:
   struct Values {
@@ -83,6 +110,9 @@ class Index {
     UnixMs as_of, due;
   };
 
+  static std::int64_t work_of(std::size_t bytes) {
+    return 200 + 10 * static_cast<std::int64_t>(bytes);
+  }
   void read(Bytes captured, UnixMs as_of, Values& values) const;
   bool admits(const store::Entry& entry, const Values& values, UnixMs as_of);
   void change(DocId doc, const Values* before, const Values* after);
@@ -90,7 +120,9 @@ class Index {
   template <class Note>
   void report(const Note& note);
 
+  const std::string name_;
   std::shared_ptr<const Definition> definition_;
+  bool has_graphs_ = false;
   std::vector<Source> sources_;  // of the fields
   std::optional<Source> language_source_, score_source_;
   std::optional<Expression> filter_;
@@ -101,12 +133,14 @@ class Index {
   std::uint64_t total_length_ = 0;
   std::map<DocId, Deadline> deadlines_;  // only of hashes whose fields expire
   std::set<std::pair<UnixMs, DocId>> due_;
-  mutable std::mutex watches_mutex_;  // only between queries, because updates exclude them
+  mutable std::mutex watches_mutex_;  // an update excludes all others, and needs none
   mutable std::vector<std::weak_ptr<Watch>> watches_;
+  mutable std::atomic<bool> may_have_readers_ = false;
   Figures failures_;
 
   // Buffers that one update leaves for the next.
   std::string captured_;
+  std::size_t captured_size_ = 0;
   Values before_, after_;
 };
 

@@ -17,18 +17,23 @@
 #include <shared_mutex>
 
 #include "data/store/transfer_memory.h"
-#include "search/index/index.h"
 #include "search/index/saved_graphs.h"
+#include "search/index/scan.h"
 #include "search/schema/catalog.h"
 
 namespace banyan::search {
 
 class Indexes final : public store::ValueObserver {
  public:
-  // `tables` must be those that get this observer. `has_work` is set when there is something to
-  // settle. `passing` is charged with what the graphs are about to free.
-  Indexes(const store::Keyspace& keyspace, const store::TableSet& tables,
-          std::atomic<bool>& has_work, std::shared_ptr<store::TransferMemory> passing);
+  struct Host {
+    std::atomic<bool>& has_work;  // is set when there is something to settle
+    // It is charged with what graphs and failed builds are about to free.
+    std::shared_ptr<store::TransferMemory> passing;
+    std::function<Room()> find_room = [] { return Room(); };
+    std::function<void(Bytes text)> warn = [](Bytes) {};
+  };
+  // `tables` must be those that get this observer.
+  Indexes(const store::Keyspace& keyspace, const store::TableSet& tables, Host host);
 
   // Returns null if the database has never had an index.
   static Indexes* of(const store::TableSet& tables) {
@@ -43,29 +48,47 @@ class Indexes final : public store::ValueObserver {
     // The indexes that a client has just defined, and that answer while they are being built.
     std::set<std::string, std::less<>> new_names = {};
     bool may_skip_scan = false;
+    bool is_loading = false;  // the change comes from a file or a snapshot
     UnixMs now = 0;
     const SavedGraphs* graphs = nullptr;
   };
-  // Returns the indexes that have gone, for the caller to free. Must be called alone on the node.
-  std::vector<std::unique_ptr<Index>> merge(const Catalog& change, const Merging& how);
+  // These two functions must be called alone on the node, and return the indexes that the caller
+  // must free. The second empties those whose build has failed, and builds them again if there is
+  // room now.
+  using Gone = std::vector<std::unique_ptr<Index>>;
+  Gone merge(const Catalog& change, const Merging& how);
+  Gone tend_failures(UnixMs now);
+  bool must_tend_failures() const;
+
+  // Any thread, inside the gate.
+  struct Census {
+    std::size_t building = 0, failed = 0;
+    std::size_t unready = 0;    // those that are being built, and refuse all queries meanwhile
+    std::size_t reloading = 0;  // those of them that a start or a synchronisation has emptied
+  };
+  void add_to(Census& census) const;
+  // The caller must not hold mutex().
+  void for_each(const std::function<void(const Index&, const Figures&)>& visit) const;
 
   store::LockSet unsettled() const;
   // The caller holds these partitions.
   void settle(const store::LockSet& partitions, UnixMs now);
 
-  // Returns the table in which some scan continues, or nullopt if all are complete.
+  // Returns the table in which the scan continues, or nullopt if it is complete.
   std::optional<std::uint32_t> table_to_scan() const;
-  // Continues the scans that are in this table, whose partition the caller holds.
-  void scan_table(std::uint32_t table, UnixMs now, std::int64_t& work);
+  // Continues the scan while it is in this partition, which the caller holds.
+  void scan_partition(unsigned partition, UnixMs now, std::int64_t& work);
 
-  bool has_graphs() const { return !with_graphs_.empty(); }
+  bool has_graphs() const { return with_graphs_ != 0; }
   // Appends the next job of each graph that has work. The jobs may run on any thread.
   void take_jobs(std::vector<vectors::Graph::Job>& jobs);
 
   // The caller of the following functions holds all partitions, or reads them shared.
-  // Brings the index up to date, and returns false if the work has not sufficed for that. The scan
-  // counts only with `needs_scan`, or if it does not allow queries.
-  bool prepare(Index& index, UnixMs now, std::int64_t& work, bool needs_scan = false);
+  // Brings the index up to date, apart from its scan, and returns false if the work has not
+  // sufficed for that.
+  bool prepare(Index& index, UnixMs now, std::int64_t& work);
+  // Continues the scan until this index needs it no more.
+  void scan_for(const Index& index, UnixMs now, std::int64_t& work);
   const store::Entry* entry_of(Bytes key) const;
   // The same for several keys, which is faster. `entries` has a place for each.
   void find_entries(std::span<const Bytes> keys, const store::Entry** entries) const;
@@ -96,17 +119,26 @@ class Indexes final : public store::ValueObserver {
   Record* find_record(std::uint32_t table, const store::Entry& entry, bool captures);
   Pending& pending_of(std::uint32_t table) { return pending_[table % pending_.size()]; }
   void update(const Pending& pending, const Record& record, const store::Entry* entry, UnixMs now);
+  void note_graphs(Index& index);
   void count_passing();
   void settle_locked(const store::LockSet& partitions, UnixMs now);
-  void scan_locked(Index& index, UnixMs now, std::int64_t& work);
+  void scan_locked(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on);
+  void begin_build(Index& index, Index::Build build);
+  void end_build(Index& index);
+  void enter(std::unique_ptr<Index>& place, std::unique_ptr<Index> index);
+  std::unique_ptr<Index> take_out(std::unique_ptr<Index>& place);
 
   const store::Keyspace& keyspace_;
   const store::TableSet& tables_;
-  std::atomic<bool>& has_work_;
+  const Host host_;
   store::Charge passing_;
   Catalog catalog_;
   std::map<std::string, std::unique_ptr<Index>, std::less<>> by_name_;
-  std::vector<Index*> all_, with_graphs_;
+  Prefixes prefixes_;
+  Scan scan_;
+  std::map<Bytes, Index*> unbuilt_;  // those with a build, by name
+  std::vector<Index*> linking_;      // their graphs may have work
+  std::size_t with_graphs_ = 0, passing_bytes_of_graphs_ = 0;
   std::vector<Pending> pending_;  // by partition
   std::array<std::atomic<std::uint64_t>, store::LockSet::kWords> unsettled_{};
   mutable std::shared_mutex mutex_;

@@ -34,7 +34,7 @@ Value value_of_json(documents::Value value) {
     case JsonKind::boolean:
       return Value::of_truth(value.boolean());
     case JsonKind::number:
-      return Value::of_number(value.real());
+      return Value::of_stored_number(value.real(), [&] { return documents::json_of(value); });
     case JsonKind::string:
       return Value::of_text(std::string(documents::unspell(value.spelling(), room)));
     case JsonKind::array:
@@ -133,7 +133,8 @@ Value Source::load(const Load& how, const store::Entry& entry, UnixMs now) const
     const auto field = values::HashView(entry.body()).find(*text_, room);
     if (!field || has_expired(*field, now)) return value;
     const std::optional<double> number = how.is_number ? parse_double(field->value) : std::nullopt;
-    value = number ? Value::of_number(*number) : Value::of_text(std::string(field->value));
+    const auto text = [&] { return std::string(field->value); };
+    value = number ? Value::of_stored_number(*number, text) : Value::of_text(text());
   } else if (const Result<json_path::Matches> matches = select(path(), entry);
              matches && !matches->empty()) {
     documents::Value first = matches->front().value;
@@ -141,7 +142,7 @@ Value Source::load(const Load& how, const store::Entry& entry, UnixMs now) const
       first = documents::item_at(first, 0).value;
     value = value_of_json(first);
   }
-  if (how.is_folded) fold_case(value.text);
+  if (how.is_folded && value.is(Value::Kind::text)) fold_case(value.text);
   return value;
 }
 

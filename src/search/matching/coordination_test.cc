@@ -19,7 +19,7 @@ class Deployment {
   }
 
   resp::Value ask(const Words& command) {
-    Coordinator coordinator(command, {1s, 64 << 20, ShardForTest::settings().permit}, now_, 1000);
+    Coordinator coordinator(command, {1s, {64 << 20}, ShardForTest::settings().permit}, now_, 1000);
     for (auto next = coordinator.first_step(); next != Coordinator::Next::answer;) {
       if (next == Coordinator::Next::work) {
         next = coordinator.work(now_);
@@ -82,12 +82,15 @@ class Deployment {
     }
     TRY(Scope scope, Scope::decode(words[1]));
     scope.slots &= owned_[number];
+    scope.takes_all_rows = number != 2;  // a shard of version 0.4.0 does not group
     const std::vector<Bytes> views = views_of(words);
     Execution execution(std::span<const Bytes>(views).subspan(2), ShardForTest::settings(true));
     Result<Found> found = shard.query(execution, scope, [] {});
-    return text(Part{scope.slots, shard.indexes().catalog().about(words[3]).encode(),
-                     found ? "" : found.error().reply_line(), std::move(found).value_or(Found())}
-                    .encode());
+    Part part{scope.slots, shard.indexes().catalog().about(words[3]).encode(),
+              found ? "" : found.error().reply_line(), found ? found->total : 0,
+              execution.is_partial()};
+    if (found) found->rows.move_to(part.rows);
+    return text(part.encode());
   }
 
   Rng rng_;

@@ -6,171 +6,186 @@
 #include "search/requests/replies.h"
 
 namespace banyan::search {
+namespace {
+
+// Words without the name of a field do not count, because any text field can have them.
+bool names_field_from(const Query& query, std::size_t first) {
+  return (query.field && *query.field >= first) ||
+         (query.text_fields && (*query.text_fields >> first).any()) ||
+         std::ranges::any_of(query.children,
+                             [first](const Query& each) { return names_field_from(each, first); });
+}
+
+}  // namespace
 
 Result<bool> Execution::advance(Indexes* indexes, const Scope& scope, UnixMs now) {
   std::int64_t work = settings_.work_of_slice;
   if (needs_keys()) {
     Index* const index = indexes == nullptr ? nullptr : indexes->find(words_[1]);
     if (index == nullptr) return no_such_index(words_[0], words_[1]);
-    TRY_DO(match(*indexes, *index, scope, now, work));
-    if (needs_keys()) return false;
+    TRY_DO(run_on_keys(*indexes, *index, scope, now, work));
   }
-  return pipeline_->advance(work);
+  if (needs_keys()) return false;
+  TRY(const bool is_done, pipeline_->finish(work));
+  TRY_DO(holding_.resize(memory_bytes()));
+  return is_done;
 }
 
-Result<> Execution::begin(const Indexes& indexes, const Index& index) {
+// Most queries end within their first slice, and never need a watch.
+Result<> Execution::run_on_keys(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
+                                std::int64_t& work) {
+  const bool is_prepared = indexes.prepare(index, now, work);
+  std::shared_lock lock(indexes.mutex());
+  if (!index.reports_to(watch_)) phase_ = Phase::waiting;
+  if (phase_ == Phase::waiting) TRY_DO(begin(indexes, index, scope, now));
+  if (phase_ == Phase::waiting) {
+    lock.unlock();
+    indexes.scan_for(index, now, work);
+    return {};
+  }
+  if (phase_ == Phase::matching && (slots() & ~scope.slots).any()) {
+    visibility_.scope.slots &= scope.slots;
+    has_lost_slots_ = true;
+  }
+  const bool was_reading = has_matched();
+  if (phase_ == Phase::matching && is_prepared) TRY_DO(match(indexes, index, work));
+  TRY(const bool is_read, has_matched() ? selection_->advance(*pipeline_, work) : false);
+  if (is_read) {
+    phase_ = Phase::finishing;
+    selection_.reset();
+    watch_ = nullptr;
+  } else if (has_matched() && !was_reading) {
+    selection_->freeze(*(watch_ = index.begin_watch(true)));
+  } else if (watch_ == nullptr) {
+    watch_ = index.begin_watch(false);
+  }
+  return holding_.resize(memory_bytes());
+}
+
+// Stays in the first phase if the index lacks a field that the query needs.
+Result<> Execution::begin(const Indexes& indexes, const Index& index, const Scope& scope,
+                          UnixMs now) {
   const Definition& definition = index.definition();
   TRY_DO(settings_.permit(definition, false));
   hits_.reset();
   nearest_.reset();
-  measures_.clear();
+  selection_.reset();
+  pipeline_.reset();
   watch_ = nullptr;
-  TRY(request_, parse_request(views_of(words_), &definition));
-  TRY(Query query, parse_query(request_, definition));
-  for (const Distance& each : request_.distances) {
+  visibility_ = {scope, now};
+  has_lost_slots_ = false;
+  bound_ = std::make_shared<BoundRequest>();
+  TRY(bound_->request, parse_request(views_of(words_), &definition));
+  TRY(Query query, parse_query(request(), definition));
+  const std::size_t usable = index.usable_fields();
+  bool is_usable =
+      usable == definition.fields.size() || (usable != 0 && !names_field_from(query, usable) &&
+                                             request().sort_field.value_or(0) < usable);
+  for (const Distance& each : request().distances) {
     TRY(const FieldVector vector,
-        find_vector(each.field, each.parameter, request_.options, definition));
-    measures_.emplace_back(indexes, index, vector);
+        find_vector(each.field, each.parameter, request().options, definition));
+    bound_->measures.emplace_back(indexes, index, vector);
+    is_usable &= vector.field < usable;
   }
-  if (request_.nearest) {
-    nearest_.emplace(indexes, index, std::move(query), request_, measures_, settings_.bytes_max);
-    return {};
-  }
-  std::vector<Load> loads;
-  if (request_.is_aggregation) loads = request_.loads;
-  if (request_.sort_by && request_.count != 0 && sorted_numbers(index) == nullptr)
-    loads = {*request_.sort_by};
-  hits_.emplace(indexes, index, std::move(query), request_,
-                Loader(indexes, index, std::move(loads), measures_), nullptr, settings_.bytes_max);
+  if (!is_usable && index.build->failure) return fail(Errc::custom, index.build->failure->error);
+  if (is_usable) collect(indexes, index, std::move(query));
   return {};
 }
 
-// Most queries end within their first slice, and never need a watch.
-Result<> Execution::match(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
-                          std::int64_t& work) {
-  awaits_scan_ = !indexes.prepare(index, now, work);
-  const std::shared_lock lock(indexes.mutex());
-  if (!index.reports_to(watch_)) TRY_DO(begin(indexes, index));
-  TRY(const bool is_done, awaits_scan_ ? false
-                          : nearest_   ? nearest_->advance(watch_.get(), scope, now, work)
-                                       : hits_->advance(watch_.get(), now, work));
-  if (!is_done) {
-    if (watch_ == nullptr && !awaits_scan_) watch_ = index.begin_watch();
-    return {};
+void Execution::collect(const Indexes& indexes, const Index& index, Query query) {
+  const Request& its = request();
+  phase_ = Phase::matching;
+  best_.reset();
+  scores_ = {};
+  if (its.nearest) {
+    nearest_.emplace(indexes, index, std::move(query), its, visibility_, bound_->measures[0],
+                     spare_room_);
+    return;
   }
-  TRY_DO(nearest_ ? finish_nearest(indexes, index, now)
-                  : finish_matching(indexes, index, scope, now));
-  hits_.reset();
-  nearest_.reset();
-  watch_ = nullptr;
-  return {};
+  const Numbers* const numbers = sorted_numbers(index);
+  if (const std::size_t end = its.offset + its.count;
+      !its.is_aggregation && end != 0 && (!its.sort_by || numbers != nullptr))
+    best_.emplace(end + end / 64 + spare_room_, numbers, its.is_descending);
+  hits_.emplace(indexes, index, std::move(query), its, visibility_,
+                best_ ? static_cast<Collector*>(&*best_) : &scores_);
 }
 
-Result<> Execution::finish_matching(const Indexes& indexes, const Index& index, const Scope& scope,
-                                    UnixMs now) {
-  std::vector<Hits::Hit>& hits = hits_->finish(scope, now);
-  Found found{hits.size()};
-  if (!request_.is_aggregation) {
-    TRY(found, select_best(indexes, index, hits, now));
-  } else {
-    if (hits.size() * sizeof(Row) > settings_.bytes_max)
-      return too_much_memory(settings_.bytes_max);
-    for (const Hits::Hit& hit : hits)
-      found.rows.push_back(hits_->rows().empty() ? Row() : std::move(hits_->rows()[hit.row]));
-  }
-  pipeline_.emplace(settings_.is_part ? request_.stages_of_shard() : request_.stages,
-                    std::move(found), settings_.bytes_max);
-  return {};
-}
-
-// The rows take the same way as those of several shards, unless they are in their final order.
-Result<> Execution::finish_nearest(const Indexes& indexes, const Index& index, UnixMs now) {
-  std::span<const Measure::Near> nearest = nearest_->found();
-  Found found{nearest.size()};
-  const bool is_final =
-      !settings_.is_part && !request_.is_aggregation && request_.is_sorted_by_nearness();
-  if (is_final) {
-    nearest = nearest.subspan(std::min(nearest.size(), request_.offset));
-    nearest = nearest.first(std::min(nearest.size(), request_.count));
-  }
-  std::vector<Load> loads = request_.loads;
-  if (request_.sort_by) {
-    loads.insert(loads.begin(), *request_.sort_by);
-    loads[0].slot = kSortSlot;
-  }
-  const Loader loader(indexes, index, std::move(loads), measures_);
-  std::size_t bytes = 0;
-  for (const Measure::Near& each : nearest) {
-    Row& row = found.rows.emplace_back();
-    loader.fill(row, each, now);
-    if (!request_.is_aggregation) {
-      row[kKeySlot] = Value::of_text(std::string(index.documents().at(each.doc).key()));
-      row[kScoreSlot] = Value::of_number(each.score);
-    }
-    bytes += memory_of(row);
-    if (bytes > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
-  }
-  pipeline_.emplace(
-      is_final || settings_.is_part ? std::vector<Stage>() : request_.stages_of_coordinator(),
-      std::move(found), settings_.bytes_max);
+Result<> Execution::match(const Indexes& indexes, const Index& index, std::int64_t& work) {
+  TRY(const bool is_done, nearest_ ? nearest_->advance(watch_.get(), has_lost_slots_, work)
+                                   : hits_->advance(watch_.get(), work));
+  if (!is_done) return {};
+  if (hits_ && has_lost_slots_) hits_->leave_out_hidden();
+  if (nearest_) best_ = nearest_->take();
+  const Request& its = request();
+  const std::size_t wanted = nearest_ ? its.nearest->count : its.offset + its.count;
+  if (!best_ || best_->has_first(wanted)) return select(indexes, index), Result<>();
+  // Too many of the best have changed. The room grows quickly, so this happens only a few times.
+  spare_room_ = 8 * spare_room_ + wanted;
+  phase_ = Phase::waiting;
   return {};
 }
 
 // Returns null unless the index itself has the numbers by which the hits are sorted.
 const Numbers* Execution::sorted_numbers(const Index& index) const {
-  if (!request_.sort_field) return nullptr;
-  const Field& field = index.definition().fields[*request_.sort_field];
+  if (!request().sort_field || request().nearest) return nullptr;
+  const Field& field = index.definition().fields[*request().sort_field];
   if (field.type != FieldType::numeric || field.is_unindexed) return nullptr;
-  return &index.contents().numbers(*request_.sort_field);
+  return &index.contents().numbers(*request().sort_field);
 }
 
-Result<Found> Execution::select_best(const Indexes& indexes, const Index& index,
-                                     std::vector<Hits::Hit>& hits, UnixMs now) {
-  using Hit = Hits::Hit;
+// The rows of a KNN clause take the same way as those of several shards, unless they are in their
+// final order.
+void Execution::select(const Indexes& indexes, const Index& index) {
+  const Request& its = request();
+  const bool is_part = settings_.is_part;
   const Numbers* const numbers = sorted_numbers(index);
-  const bool is_descending = request_.is_descending;
-  const auto sort_key = [&](const Hit& hit) {
-    if (numbers == nullptr) return request_.sort_by ? cell(hits_->rows()[hit.row], 0) : Value();
-    const double number = numbers->first_of(hit.doc);
-    return std::isnan(number) ? Value() : Value::of_number(number);
-  };
-  const std::size_t end = std::min(hits.size(), request_.offset + request_.count);
-  // As in RediSearch, the number of the document decides between equal hits.
-  const auto sort = [&](const auto& order) {
-    std::ranges::partial_sort(hits, hits.begin() + static_cast<std::ptrdiff_t>(end),
-                              [&](const Hit& a, const Hit& b) {
-                                const int result = order(a, b);
-                                return result != 0 ? result < 0 : (a.doc < b.doc) != is_descending;
-                              });
-  };
-  if (end != 0 && !request_.sort_by) {
-    sort(
-        [](const Hit& a, const Hit& b) { return int{a.score < b.score} - int{a.score > b.score}; });
-  } else if (end != 0 && numbers != nullptr) {
-    sort([&](const Hit& a, const Hit& b) {
-      const double x = numbers->first_of(a.doc), y = numbers->first_of(b.doc);
-      if (std::isnan(x) || std::isnan(y)) return int{std::isnan(x)} - int{std::isnan(y)};
-      return (int{x > y} - int{x < y}) * (is_descending ? -1 : 1);
-    });
-  } else if (end != 0) {
-    sort([&, &rows = hits_->rows()](const Hit& a, const Hit& b) {
-      return compare_for_sorting(cell(rows[a.row], 0), cell(rows[b.row], 0), is_descending);
-    });
+  std::vector<Load> loads, sort_keys;
+  if (its.sort_by && numbers == nullptr) sort_keys.emplace_back(*its.sort_by).slot = kSortSlot;
+  if (!its.is_aggregation)
+    loads = {{.kind = Load::Kind::key, .slot = kKeySlot},
+             {.kind = Load::Kind::score, .slot = kScoreSlot}};
+  loads.insert(loads.end(), sort_keys.begin(), sort_keys.end());
+  loads.insert(loads.end(), its.loads.begin(), its.loads.end());
+
+  total_ = nearest_ ? std::min(best_->size(), its.nearest->count) : hits_->matches().size();
+  const bool reads_all = !best_ && (its.is_aggregation || its.count != 0);
+  auto rows = std::make_shared<FrozenRows>(
+      Loader(indexes, index, bound_, std::move(loads), numbers),
+      reads_all ? std::move(hits_->matches()) : DocumentSet(), visibility_.now, settings_.account);
+  const bool is_paged =
+      !its.is_aggregation && (!nearest_ || (!is_part && its.is_sorted_by_nearness()));
+  Selection::Page page{is_paged && !is_part ? its.offset : 0, total_};
+  if (is_paged) page.end = std::max(page.first, std::min(total_, its.offset + its.count));
+  if (best_) {
+    selection_.emplace(std::move(rows), *std::exchange(best_, {}), page, nearest_.has_value());
+  } else {
+    selection_.emplace(std::move(rows), std::exchange(scores_, {}));
+    if (is_paged && reads_all)
+      selection_->sort_by(Loader(indexes, index, bound_, std::move(sort_keys)), its.is_descending,
+                          page, visibility_.now);
   }
-  Found found{hits.size()};
-  const Loader loader(indexes, index, request_.loads, measures_);
-  std::size_t bytes = 0;
-  for (std::size_t i = settings_.is_part ? 0 : request_.offset; i < end; ++i) {
-    const Bytes key = index.documents().at(hits[i].doc).key();
-    Row& row = found.rows.emplace_back(kFirstReturnedSlot + request_.loads.size());
-    row[kKeySlot] = Value::of_text(std::string(key));
-    row[kScoreSlot] = Value::of_number(hits[i].score);
-    row[kSortSlot] = sort_key(hits[i]);
-    loader.fill(row, {NAN, hits[i].doc, hits[i].score}, now);
-    bytes += memory_of(row);
-    if (bytes > settings_.bytes_max) return too_much_memory(settings_.bytes_max);
-  }
-  return found;
+  selection_->keeps_digits = visibility_.scope.takes_all_rows;
+
+  std::vector<Stage> stages = is_paged   ? std::vector<Stage>()
+                              : is_part  ? its.stages_of_shard(visibility_.scope.takes_all_rows)
+                              : nearest_ ? its.stages_of_coordinator()
+                                         : its.stages;
+  is_partial_ = !stages.empty() && stages.back().is_partial;
+  pipeline_.emplace(std::move(stages), holding_.bytes_max());
+  hits_.reset();
+  nearest_.reset();
+  phase_ = Phase::reading;
+}
+
+Found Execution::take() {
+  (void)holding_.resize(0);
+  return pipeline_->take(total_);
+}
+
+std::size_t Execution::memory_bytes() const {
+  const auto of = [](const auto& part) { return part ? part->memory_bytes() : 0; };
+  return scores_.memory_bytes() + of(best_) + of(hits_) + of(nearest_) + of(selection_) +
+         of(pipeline_);
 }
 
 }  // namespace banyan::search

@@ -1,8 +1,10 @@
 // Execution: runs FT.SEARCH or FT.AGGREGATE on one server, a slice of work at a time.
 //
+// How it works It first finds the matches (hits.h), then reads the rows that the answer needs
+//              (selection.h), and last finishes the pipeline, for which it needs no keys.
 // Invariants   The total and the rows are those of one moment, at which the last slice of matching
-//              has run. If the index is dropped, altered or replaced between two slices, the
-//              execution begins anew.
+//              has run. If the index is dropped, altered or replaced before all rows have been
+//              read, the execution begins anew.
 // Threads      Any one at a time. While needs_keys() is true, the caller of advance() holds all
 //              partitions or reads them shared.
 // Failure      An error ends the execution. It never returns a part of the matches.
@@ -10,6 +12,7 @@
 
 #include "search/coordinator/coordinator.h"
 #include "search/matching/nearest.h"
+#include "search/matching/selection.h"
 
 namespace banyan::search {
 
@@ -17,44 +20,58 @@ class Execution {
  public:
   struct Settings {
     bool is_part = false;  // a coordinator applies the offset and the later stages
-    std::size_t bytes_max = 0;
+    Account account = {};
     Permit permit = {};
     std::int64_t work_of_slice = kWorkOfSlice;
   };
   Execution(std::span<const Bytes> words, Settings settings)
       : words_(words.begin(), words.end()), settings_(std::move(settings)) {}
 
-  bool needs_keys() const { return !pipeline_; }
-  // Runs one slice, and returns true when the result is complete. `indexes` may be null. Only keys
-  // within the scope of the last call that needs keys count.
+  bool needs_keys() const { return phase_ != Phase::finishing; }
+  // Runs one slice, and returns true when the result is complete. `indexes` may be null.
   Result<bool> advance(Indexes* indexes, const Scope& scope, UnixMs now);
 
-  // Valid after a call of advance() that has succeeded.
-  const Request& request() const { return request_; }
+  // The following functions are valid after a call of advance() that has succeeded.
+  const Request& request() const { return bound_->request; }
   // Whether the last slice went into the scan of the index.
-  bool awaits_scan() const { return awaits_scan_; }
-  Found take() { return pipeline_->take(); }
+  bool awaits_scan() const { return phase_ == Phase::waiting; }
+  // Whether the matches are known, so that later writes do not change the result.
+  bool has_matched() const { return phase_ > Phase::matching; }
+  // The slots that the result covers. They were in the scope of every slice of matching.
+  const Slots& slots() const { return visibility_.scope.slots; }
+  // Whether the rows are partial ones (rows/grouping.h).
+  bool is_partial() const { return is_partial_; }
+  // The rows leave the account.
+  Found take();
 
  private:
-  Result<> begin(const Indexes& indexes, const Index& index);
-  Result<> match(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
-                 std::int64_t& work);
-  Result<> finish_matching(const Indexes& indexes, const Index& index, const Scope& scope,
-                           UnixMs now);
-  Result<> finish_nearest(const Indexes& indexes, const Index& index, UnixMs now);
-  Result<Found> select_best(const Indexes& indexes, const Index& index,
-                            std::vector<Hits::Hit>& hits, UnixMs now);
+  enum class Phase : std::uint8_t { waiting, matching, reading, finishing };
+
+  Result<> run_on_keys(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
+                       std::int64_t& work);
+  Result<> begin(const Indexes& indexes, const Index& index, const Scope& scope, UnixMs now);
+  void collect(const Indexes& indexes, const Index& index, Query query);
+  Result<> match(const Indexes& indexes, const Index& index, std::int64_t& work);
+  void select(const Indexes& indexes, const Index& index);
   const Numbers* sorted_numbers(const Index& index) const;
+  std::size_t memory_bytes() const;
 
   const Words words_;
   const Settings settings_;
-  Request request_;
+  Holding holding_{settings_.account};
+  Phase phase_ = Phase::waiting;
+  std::shared_ptr<BoundRequest> bound_;
+  Visibility visibility_;
+  bool has_lost_slots_ = false, is_partial_ = false;
   std::shared_ptr<Watch> watch_;  // only between slices
-  std::deque<Measure> measures_;  // of the request's distances
-  std::optional<Hits> hits_;      // unless the request has a KNN clause
+  std::size_t spare_room_ = 16;   // in `best_`, for matches that change
+  std::optional<Best> best_;
+  Scores scores_;
+  std::optional<Hits> hits_;  // unless the request has a KNN clause
   std::optional<NearestSearch> nearest_;
+  std::uint64_t total_ = 0;
+  std::optional<Selection> selection_;
   std::optional<Pipeline> pipeline_;
-  bool awaits_scan_ = false;
 };
 
 }  // namespace banyan::search

@@ -1,50 +1,54 @@
 #include "search/matching/hits.h"
 
 namespace banyan::search {
-namespace {
-
-constexpr std::int64_t kWorkOfWindow = 40, kWorkOfLoading = 60;
-
-}  // namespace
-
-Loader::Loader(const Indexes& indexes, const Index& index, std::vector<Load> loads,
-               const std::deque<Measure>& measures)
-    : indexes_(indexes), index_(index), measures_(measures), loads_(std::move(loads)) {
-  for (const Load& load : loads_) sources_.emplace_back(load.path, index.definition().is_json);
-}
-
-void Loader::fill(Row& row, const Measure::Near& found, UnixMs now) const {
-  if (loads_.empty()) return;
-  const store::Entry* entry = nullptr;
-  row.reserve(loads_.back().slot + 1);
-  for (std::size_t i = 0; i < loads_.size(); ++i) {
-    const Load& load = loads_[i];
-    if (load.kind == Load::Kind::score) {
-      set_cell(row, load.slot, Value::of_number(found.score));
-    } else if (load.kind == Load::Kind::distance) {
-      const double distance = load.distance == 0 && !std::isnan(found.distance)
-                                  ? found.distance
-                                  : measures_[load.distance].distance(found.doc);
-      if (!std::isnan(distance)) set_cell(row, load.slot, Value::of_number(distance));
-    } else {
-      if (entry == nullptr) entry = indexes_.entry_of(index_.documents().at(found.doc).key());
-      CHECK(entry != nullptr);
-      set_cell(row, load.slot, sources_[i].load(load, *entry, now));
-    }
-  }
-}
 
 Hits::Hits(const Indexes& indexes, const Index& index, Query query, const Request& request,
-           Loader loader, const Measure* measure, std::size_t bytes_max)
+           const Visibility& visibility, Collector* collector)
     : index_(index),
       request_(request),
-      loader_(std::move(loader)),
-      measure_(measure),
+      visibility_(visibility),
+      collector_(collector),
       wants_scores_(request.needs_scores()),
-      plan_(indexes, index, std::move(query), request.options),
-      bytes_max_(bytes_max) {}
+      plan_(indexes, index, std::move(query), request.options) {}
 
-Result<bool> Hits::advance(Watch* changes, UnixMs now, std::int64_t& work) {
+// Calls visit(matches, scores) unless there are none.
+template <class Visit>
+void Hits::match(DocId base, const Window& candidates, std::int64_t& work, const Visit& visit) {
+  constexpr std::int64_t kWorkOfWindow = 40;
+  const DocumentTable& documents = index_.documents();
+  work -= kWorkOfWindow;
+  if (candidates.is_empty()) return;
+  Window matches;
+  built_.root->match(base, candidates, matches, work);
+  if (request_.keys || visibility_.hides_any(documents))
+    matches.for_each([&](DocId offset) {
+      work -= request_.keys ? 20 : 1;
+      if (!visibility_.shows(documents, base + offset) ||
+          (request_.keys && !request_.keys->contains(documents.at(base + offset).key())))
+        matches.remove(offset);
+    });
+  if (matches.is_empty()) return;
+  if (!wants_scores_ || !built_.has_scores) return visit(matches, nullptr);
+  double scores[kWindowSize];  // only the places of the matches are used
+  matches.for_each([&](DocId offset) {
+    work -= 2;
+    scores[offset] = 0;
+    prefetch_line(&documents.at(base + offset).length);
+  });
+  built_.root->add_scores(matches, 1, scores);
+  if (!documents.scores.is_unused() || documents.scores.get(base) != 1)
+    matches.for_each([&](DocId offset) { scores[offset] *= documents.scores.get(base + offset); });
+  visit(matches, scores);
+}
+
+void Hits::visit(DocId base, const Window& candidates, std::int64_t& work) {
+  match(base, candidates, work, [&](const Window& matches, const double* scores) {
+    work -= matches_.add_all(base, matches);
+    if (collector_ != nullptr) collector_->add(base, matches, scores, work);
+  });
+}
+
+Result<bool> Hits::advance(Watch* changes, std::int64_t& work) {
   std::vector<DocId> changed;
   if (changes != nullptr) {
     for (const auto& [dictionary, term] : std::exchange(changes->new_terms, {}))
@@ -54,21 +58,51 @@ Result<bool> Hits::advance(Watch* changes, UnixMs now, std::int64_t& work) {
   TRY(const bool is_expanded, plan_.expand(work));
   if (!is_expanded) return false;  // no document has been visited yet
   if (built_.root == nullptr || !changed.empty()) built_ = plan_.build();
-  revisit(changed, now);
-  // Loading takes much longer than matching, so that a whole window would exceed the slice.
-  const DocId step = std::min(built_.step, loader_.is_empty() ? kWindowSize : kWindowSize / 8);
-  while (bytes_ + hits_.size() * sizeof(Hit) <= bytes_max_) {
+  revisit(changed);
+  while (true) {
     const DocId first = built_.root->skip(next_);
     if (first >= index_.documents().end()) return true;
     if (work <= 0) return false;
     const DocId base = first - first % kWindowSize;
     const DocId begin = std::max(next_, first - first % 64);
-    next_ = std::min(begin + step, base + kWindowSize);
+    next_ = std::min(begin + built_.step, base + kWindowSize);
     Window candidates = index_.documents().live_in(base / kWindowSize);
     candidates.keep_between(begin - base, next_ - base);
-    visit(base, candidates, now, work);
+    visit(base, candidates, work);
   }
-  return too_much_memory(bytes_max_);
+}
+
+void Hits::forget(std::span<const DocId> documents) {
+  DocumentSet gone;
+  for (const DocId doc : documents)
+    if (matches_.remove(doc)) gone.add(doc);
+  if (collector_ != nullptr && gone.size() != 0) collector_->forget(gone);
+}
+
+// This work is not limited, or a query could fall behind the writers for ever. It is less than the
+// writes have cost.
+void Hits::revisit(std::vector<DocId>& changed) {
+  std::erase_if(changed, [this](DocId doc) { return doc >= next_; });
+  std::ranges::sort(changed);
+  forget(changed);
+  for (auto each = changed.begin(); each != changed.end();) {
+    const DocId window = *each / kWindowSize;
+    Window candidates;
+    for (; each != changed.end() && *each / kWindowSize == window; ++each)
+      candidates.add(*each % kWindowSize);
+    candidates.keep_only(index_.documents().live_in(window));
+    std::int64_t work = 0;
+    visit(window * kWindowSize, candidates, work);
+  }
+}
+
+// This is not sliced either, because slots may go on leaving for longer than the query can wait.
+void Hits::leave_out_hidden() {
+  std::vector<DocId> hidden;
+  matches_.for_each([&](DocId doc) {
+    if (!visibility_.shows(index_.documents(), doc)) hidden.push_back(doc);
+  });
+  forget(hidden);
 }
 
 Result<std::optional<std::size_t>> Hits::estimate(std::int64_t work) {
@@ -78,83 +112,24 @@ Result<std::optional<std::size_t>> Hits::estimate(std::int64_t work) {
   return built_.root->estimate;
 }
 
-const std::vector<Hits::Hit>& Hits::among(std::vector<DocId> documents, UnixMs now) {
+void Hits::keep_matches(std::vector<Measure::Near>& documents) {
   if (std::exchange(next_, kNoDoc) != 0) built_ = plan_.build();  // matchers only move forward
-  hits_.clear();
-  revisit(documents, now);
-  return hits_;
-}
-
-// This work is not limited, or a query could fall behind the writers for ever. It is less than the
-// writes have cost.
-void Hits::revisit(std::vector<DocId>& changed, UnixMs now) {
-  std::erase_if(changed, [this](DocId doc) { return doc >= next_; });
-  std::ranges::sort(changed);
-  for (auto each = changed.begin(); each != changed.end();) {
-    const DocId window = *each / kWindowSize;
+  std::ranges::sort(documents, {}, &Measure::Near::doc);
+  auto kept = documents.begin();
+  for (auto first = documents.begin(), end = first; first != documents.end(); first = end) {
+    const DocId base = first->doc - first->doc % kWindowSize;
     Window candidates;
-    for (; each != changed.end() && *each / kWindowSize == window; ++each) {
-      candidates.add(*each % kWindowSize);
-      valid_from_[*each] = hits_.size();
-    }
-    candidates.keep_only(index_.documents().live_in(window));
+    for (; end != documents.end() && end->doc < base + kWindowSize; ++end)
+      candidates.add(end->doc - base);
+    candidates.keep_only(index_.documents().live_in(base / kWindowSize));
     std::int64_t work = 0;
-    visit(window * kWindowSize, candidates, now, work);
-  }
-}
-
-void Hits::visit(DocId base, Window candidates, UnixMs now, std::int64_t& work) {
-  const DocumentTable& documents = index_.documents();
-  work -= kWorkOfWindow;
-  if (candidates.is_empty()) return;
-  Window matches;
-  built_.root->match(base, candidates, matches, work);
-  if (matches.is_empty()) return;
-  const bool is_scored = wants_scores_ && built_.has_scores;
-  double scores[kWindowSize];  // only the places of the matches are used
-  if (is_scored) {
-    matches.for_each([&](DocId offset) {
-      scores[offset] = 0;
-      prefetch_line(&documents.at(base + offset).length);
+    match(base, candidates, work, [&](const Window& matches, const double* scores) {
+      for (const Measure::Near& each : std::span(first, end))
+        if (const DocId offset = each.doc - base; matches.has(offset))
+          *kept++ = {each.distance, each.doc, scores == nullptr ? 0 : scores[offset]};
     });
-    built_.root->add_scores(matches, 1, scores);
   }
-  matches.for_each([&](DocId offset) {
-    const DocId doc = base + offset;
-    work -= is_scored ? 3 : 1;
-    if (request_.keys && !request_.keys->contains(documents.at(doc).key())) return;
-    const double score = is_scored ? scores[offset] * documents.scores.get(doc) : 0;
-    if (measure_ != nullptr) {
-      if (const DocId ahead = matches.next(offset + 1); ahead != kWindowSize)
-        measure_->prefetch_codes(base + ahead);
-      work -= measure_->work_of_bound();
-      const double bound = measure_->bound(doc);
-      if (std::isnan(bound)) return;
-      hits_.push_back({doc, static_cast<std::uint32_t>(bounds_.size()), score});
-      return bounds_.push_back(bound);
-    }
-    hits_.push_back({doc, static_cast<std::uint32_t>(rows_.size()), score});
-    if (loader_.is_empty() || bytes_ > bytes_max_) return;
-    loader_.fill(rows_.emplace_back(), {NAN, doc, score}, now);
-    const std::size_t bytes = memory_of(rows_.back());
-    bytes_ += bytes;
-    work -= kWorkOfLoading + static_cast<std::int64_t>(bytes / 4);
-  });
-}
-
-std::vector<Hits::Hit>& Hits::finish(const Scope& scope, UnixMs now) {
-  const DocumentTable& documents = index_.documents();
-  if (valid_from_.empty() && documents.expiries.is_unused() && scope.slot_count == 0) return hits_;
-  std::vector<bool> has_changed(valid_from_.empty() ? 0 : next_);
-  for (const auto& [doc, position] : valid_from_) has_changed[doc] = true;
-  std::size_t kept = 0;
-  for (std::size_t i = 0; i < hits_.size(); ++i) {
-    const DocId doc = hits_[i].doc;
-    if (doc < has_changed.size() && has_changed[doc] && i < valid_from_[doc]) continue;
-    if (is_visible(documents, doc, scope, now)) hits_[kept++] = hits_[i];
-  }
-  hits_.resize(kept);
-  return hits_;
+  documents.erase(kept, documents.end());
 }
 
 }  // namespace banyan::search

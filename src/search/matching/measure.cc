@@ -43,10 +43,11 @@ double Measure::distance_in(const store::Entry& entry) const {
   return least;
 }
 
-double Measure::distance(DocId doc) const {
+double Measure::distance(DocId doc, const store::Entry* entry) const {
   bool has_vector = false;
   vectors_.for_each_node(doc, [&](vectors::NodeId) { has_vector = true; });
-  return has_vector ? distance_in(*indexes_.entry_of(index_.documents().at(doc).key())) : NAN;
+  if (!has_vector) return NAN;
+  return distance_in(entry ? *entry : *indexes_.entry_of(index_.documents().at(doc).key()));
 }
 
 // The way to a vector leads through eight blocks of memory. Each step is taken for all keys before

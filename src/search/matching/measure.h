@@ -35,9 +35,9 @@ class Measure {
     return static_cast<std::size_t>(4 * kWorkOfSlice / work_of_bound());
   }
 
-  // Both return NaN if the document has no vector.
+  // Both return NaN if the document has no vector. Its entry is looked up unless it is given.
   double bound(DocId doc) const;
-  double distance(DocId doc) const;
+  double distance(DocId doc, const store::Entry* entry = nullptr) const;
   void prefetch_codes(DocId doc) const;
 
   // Returns the nearest documents from the graph, with their bounds. The result is nullopt if

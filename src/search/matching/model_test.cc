@@ -33,7 +33,9 @@ class SearchTrial {
                                "NOSTEM", "g", "TAG", "INDEXMISSING"}));
     for (int i = 0; i < 20; ++i) write();
     (void)shard_.query({"FT.SEARCH", "i", "*"});
-    ASSERT_TRUE(shard_.define({"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"}));
+    ASSERT_TRUE(shard_.define({"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC", "n", "AS", "copy",
+                               "NUMERIC", "SORTABLE", "NOINDEX"}));
+    (void)shard_.query({"FT.SEARCH", "i", "@n:[0 0]"});
     for (int round = 0; round < rounds && !testing::Test::HasFailure(); ++round) {
       for (std::uint64_t left = rng_.below(20); left > 0; --left) write();
       check(any_query(3));
@@ -83,7 +85,7 @@ class SearchTrial {
     shard_.send(command);
   }
 
-  void write() {
+  void write(bool may_take_time = true) {
     const std::string key = any_key();
     const std::uint64_t choice = rng_.below(20);
     Item* const item = find(key);
@@ -108,7 +110,7 @@ class SearchTrial {
       *item = {.tags = item->tags, .expiry = item->expiry, .expiry_of_tags = item->expiry_of_tags};
     } else if (choice == 17) {
       shard_.indexes().settle(shard_.indexes().unsettled(), now());
-    } else {
+    } else if (may_take_time) {
       shard_.advance(1);
     }
   }
@@ -164,33 +166,98 @@ class SearchTrial {
     }
   }
 
-  // The rows of an aggregation are loaded while it matches, so they show outdated values too.
-  void check(const RandomQuery& query) {
-    const bool aggregates = rng_.chance(0.5);
-    const Words words = aggregates ? Words{"FT.AGGREGATE", "i", query.text, "LOAD", "2",
-                                           "__key",        "n", "DIALECT",  "2"}
-                                   : Words{"FT.SEARCH", "i", query.text, "SORTBY",  "n",
-                                           "LIMIT",     "0", "99999",    "DIALECT", "2"};
-    Execution execution(views_of(words),
-                        ShardForTest::settings(false, rng_.chance(0.3) ? kWorkOfSlice : 900));
-    const Result<Found> found = shard_.query(execution, {}, [this] {
-      for (std::uint64_t left = rng_.below(4); left > 0; --left) write();
-    });
-    ASSERT_TRUE(found) << query.text << ": " << found.error().text();
-    std::multimap<std::string, std::string> actual, expected;
-    for (const Row& row : found->rows)
-      actual.emplace(cell(row, 0).text, cell(row, aggregates ? 1 : kSortSlot).as_text());
+  using Numbers = std::map<std::string, std::optional<int>>;  // by key
+  Numbers scan(const RandomQuery& query) {
+    Numbers matches;
     for (std::uint64_t i = 0; i < keys_; ++i) {
       const std::string key = fmt::format("k{}", i);
       const Item* const item = find(key);
       if (item != nullptr && !item->has_bad_number && query.holds(*item))
-        expected.emplace(key, item->number ? std::to_string(*item->number) : "");
+        matches.emplace(key, item->number);
     }
-    EXPECT_EQ(found->total, expected.size()) << query.text;
-    EXPECT_TRUE(actual == expected) << query.text;
-    EXPECT_TRUE(aggregates || std::ranges::is_sorted(found->rows, [](const Row& a, const Row& b) {
-                  return compare_for_sorting(a[kSortSlot], b[kSortSlot], false) < 0;
-                }));
+    return matches;
+  }
+
+  // The clients go on writing while the rows are read, but the result is that of the moment at
+  // which the matching has ended. The clock stands still until then.
+  std::vector<Row> run(const RandomQuery& query, Words words, Numbers& matches,
+                       std::uint64_t& total) {
+    words.insert(words.begin() + 1, {"i", query.text});
+    words.insert(words.end(), {"DIALECT", "2"});
+    Execution execution(views_of(words),
+                        ShardForTest::settings(false, rng_.chance(0.3) ? kWorkOfSlice : 900));
+    bool is_known = false;
+    const auto look = [&] {
+      if (execution.has_matched() && !std::exchange(is_known, true)) matches = scan(query);
+    };
+    Result<Found> found = shard_.query(execution, {}, [&] {
+      look();
+      for (std::uint64_t left = rng_.below(4); left > 0; --left) write(is_known);
+    });
+    EXPECT_TRUE(found) << found.error().text();
+    look();
+    total = found ? found->total : 0;
+    std::vector<Row> rows(found ? found->rows.size() : 0);
+    for (Row& row : rows) found->rows.pop(row);
+    return rows;
+  }
+
+  static std::string text_of(std::optional<int> number) {
+    return number ? std::to_string(*number) : "";
+  }
+
+  void check_rows(const RandomQuery& query) {
+    Numbers matches;
+    std::uint64_t total = 0;
+    std::multimap<std::string, std::string> actual, expected;
+    for (const Row& row : run(query, {"FT.AGGREGATE", "LOAD", "2", "__key", "n"}, matches, total))
+      actual.emplace(cell(row, 0).text, cell(row, 1).as_text());
+    for (const auto& [key, number] : matches) expected.emplace(key, text_of(number));
+    EXPECT_EQ(total, matches.size());
+    EXPECT_TRUE(actual == expected);
+  }
+
+  void check_groups(const RandomQuery& query) {
+    Numbers matches;
+    std::uint64_t total = 0;
+    std::map<std::string, int> actual, expected;
+    for (const Row& row :
+         run(query, {"FT.AGGREGATE", "GROUPBY", "1", "n", "REDUCE", "COUNT", "0"}, matches, total))
+      actual[cell(row, 0).as_text()] += static_cast<int>(cell(row, 1).number);
+    for (const auto& [key, number] : matches) ++expected[text_of(number)];
+    EXPECT_EQ(total, expected.size());
+    EXPECT_TRUE(actual == expected);
+  }
+
+  // The index has the numbers of `n`, while those of `copy` must be read from the keys.
+  void check_page(const RandomQuery& query) {
+    const bool is_descending = rng_.chance(0.5);
+    const std::size_t offset = rng_.below(30), count = rng_.chance(0.7) ? 5 : 99999;
+    Numbers matches;
+    std::uint64_t total = 0;
+    const std::vector<Row> rows = run(
+        query,
+        {"FT.SEARCH", "RETURN", "1", "n", "SORTBY", rng_.chance(0.5) ? "n" : "copy",
+         is_descending ? "DESC" : "ASC", "LIMIT", std::to_string(offset), std::to_string(count)},
+        matches, total);
+    std::vector<std::optional<int>> sorted;
+    for (const auto& [key, number] : matches) sorted.push_back(number);
+    std::ranges::sort(sorted, {}, [&](std::optional<int> number) {
+      return number ? (is_descending ? -*number : *number) : INT_MAX;
+    });
+    EXPECT_EQ(total, matches.size());
+    ASSERT_EQ(rows.size(), std::min(count, sorted.size() - std::min(offset, sorted.size())));
+    for (std::size_t place = offset; const Row& row : rows) {
+      const auto match = matches.extract(cell(row, kKeySlot).text);
+      ASSERT_TRUE(match && match.mapped() == sorted[place++]);
+      ASSERT_EQ(cell(row, kFirstReturnedSlot).text, text_of(match.mapped()));
+    }
+  }
+
+  void check(const RandomQuery& query) {
+    SCOPED_TRACE(query.text);
+    const std::uint64_t choice = rng_.below(4);
+    choice == 0 ? check_rows(query) : choice == 1 ? check_groups(query) : check_page(query);
   }
 
   Rng rng_;

@@ -14,8 +14,10 @@ class ShardForTest : public commands::Harness {
   Indexes& indexes() {
     store::TableSet& tables = keyspace.database(0);
     if (tables.observer() == nullptr)
-      tables.set_observer(std::make_unique<Indexes>(keyspace, tables, has_work_,
-                                                    std::make_shared<store::TransferMemory>()));
+      tables.set_observer(std::make_unique<Indexes>(
+          keyspace, tables,
+          Indexes::Host{has_work_, std::make_shared<store::TransferMemory>(),
+                        [this] { return find_room(); }}));
     return *Indexes::of(tables);
   }
   Result<> define(const Words& words) {
@@ -26,7 +28,7 @@ class ShardForTest : public commands::Harness {
   std::string send(const Words& words) { return run(views_of(words)); }
 
   static Execution::Settings settings(bool is_part = false, std::int64_t work = kWorkOfSlice) {
-    return {is_part, 64 << 20, [](const Definition&, bool) { return Result<>(); }, work};
+    return {is_part, {64 << 20}, [](const Definition&, bool) { return Result<>(); }, work};
   }
   // Calls `between` whenever the query would let other clients run.
   template <class Between>
@@ -34,13 +36,15 @@ class ShardForTest : public commands::Harness {
     while (true) {
       TRY(const bool is_done, execution.advance(&indexes(), scope, context.now));
       if (is_done) return execution.take();
-      if (execution.needs_keys()) between();
+      between();
     }
   }
   Result<Found> query(const Words& words) {
     Execution execution(views_of(words), settings());
     return query(execution, {}, [] {});
   }
+
+  std::function<Room()> find_room = [] { return Room(); };
 
  private:
   std::atomic<bool> has_work_ = false;

@@ -2,9 +2,7 @@
 
 namespace banyan::search {
 
-Dictionary::~Dictionary() {
-  for (const HashSlots<Term*>& part : slots_.parts()) part.for_each(destroy);
-}
+Dictionary::~Dictionary() { slots_.for_each(destroy); }
 
 void Dictionary::destroy(Term* term) {
   term->~Term();
@@ -28,6 +26,20 @@ const Postings* Dictionary::find(Bytes text) const {
   return term == nullptr ? nullptr : &term->postings;
 }
 
+void Dictionary::prefetch(std::span<const std::uint64_t> hashes) const {
+  CHECK(hashes.size() <= kPrefetchedMax);
+  for (const std::uint64_t hash : hashes) slots_.of(hash).prefetch(hash);
+  std::array<const Term*, kPrefetchedMax> terms{};
+  std::size_t count = 0;
+  for (const std::uint64_t hash : hashes)
+    if (const auto term = slots_.of(hash).find(hash, [](const Term*) { return true; })) {
+      prefetch_line(terms[count++] = *term);
+      prefetch_line(*term + 1);
+    }
+  for (int step = 0; step < 3; ++step)
+    for (const Term* const term : std::span(terms).first(count)) term->postings.prefetch_end(step);
+}
+
 bool Dictionary::add(Bytes text, DocId doc, const Run& run) {
   const std::uint64_t hash = hash_bytes(text, secret_);
   Term* term = find_term(text, hash);
@@ -36,7 +48,7 @@ bool Dictionary::add(Bytes text, DocId doc, const Run& run) {
     term = new (::operator new(sizeof(Term) + text.size()))
         Term{Postings(options_.has_positions), text.size()};
     std::ranges::copy(text, reinterpret_cast<char*>(term + 1));
-    slots_.of(hash).insert(hash, term);
+    slots_.insert(hash, term);
     if (options_.is_ordered) order_.insert(place_of(term));
     bytes_ += static_cast<std::ptrdiff_t>(sizeof(Term) + text.size());
     ++size_;
@@ -54,7 +66,7 @@ void Dictionary::remove(Bytes text, DocId doc, std::uint32_t field) {
   --runs_;
   if (term->postings.document_count() != 0) return;
   if (options_.is_ordered) order_.erase(place_of(term));
-  slots_.of(hash).erase(hash, term);
+  slots_.erase(hash, term);
   bytes_ -= static_cast<std::ptrdiff_t>(sizeof(Term) + text.size());
   --size_;
   destroy(term);

@@ -26,6 +26,10 @@ class Dictionary {
   bool add(Bytes text, DocId doc, const Run& run = {});
   void remove(Bytes text, DocId doc, std::uint32_t field = 0);
 
+  // Fetches what add() will read for the terms with these hashes, so that the waits overlap.
+  static constexpr std::size_t kPrefetchedMax = 32;
+  void prefetch(std::span<const std::uint64_t> hashes) const;
+
   // Returns null if no document has the term.
   const Postings* find(Bytes text) const;
   // Visits the terms from `first` on, until `visit` returns false. Returns true at the end.

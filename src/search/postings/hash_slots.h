@@ -2,12 +2,14 @@
 // and tells whether a value belongs to the one that it looks for.
 //
 // How it works  A table probes linearly, and doubles or halves as a whole. SplitHashSlots consists
-//               of 256 such tables, so that one step moves only a small share of many values.
+//               of 256 such tables once it has many values, so that one step moves only a small
+//               share of them.
 // Threads       None.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -62,6 +64,9 @@ class HashSlots {
   std::size_t memory_bytes() const { return slots_.size() * sizeof(Slot); }
 
  private:
+  template <class>
+  friend class SplitHashSlots;
+
   struct [[gnu::packed]] Slot {
     std::uint32_t mark = 0;  // 0 means that the slot is free
     T value = {};
@@ -91,24 +96,39 @@ class HashSlots {
 template <class T>
 class SplitHashSlots {
  public:
-  // The highest bits of a key's hash already choose its table in the store, so others are used.
-  HashSlots<T>& of(std::uint64_t hash) {
-    if (parts_.empty()) parts_.resize(kParts);
-    return parts_[(hash >> 32) % kParts];
-  }
   const HashSlots<T>& of(std::uint64_t hash) const {
-    static const HashSlots<T> none;
-    return parts_.empty() ? none : parts_[(hash >> 32) % kParts];
+    return parts_.empty() ? whole_ : parts_[part_of(hash)];
   }
-  const std::vector<HashSlots<T>>& parts() const { return parts_; }
+  void insert(std::uint64_t hash, T value) {
+    if (parts_.empty() && whole_.size_ == kWholeMax) split();
+    (parts_.empty() ? whole_ : parts_[part_of(hash)]).insert(hash, value);
+  }
+  void erase(std::uint64_t hash, T value) {
+    (parts_.empty() ? whole_ : parts_[part_of(hash)]).erase(hash, value);
+  }
+  template <class Visit>
+  void for_each(const Visit& visit) const {
+    whole_.for_each(visit);
+    for (const HashSlots<T>& part : parts_) part.for_each(visit);
+  }
   std::size_t memory_bytes() const {
-    std::size_t bytes = parts_.size() * sizeof(HashSlots<T>);
+    std::size_t bytes = whole_.memory_bytes() + parts_.size() * sizeof(HashSlots<T>);
     for (const HashSlots<T>& part : parts_) bytes += part.memory_bytes();
     return bytes;
   }
 
  private:
-  static constexpr std::size_t kParts = 256;
+  static constexpr std::size_t kParts = 256, kWholeMax = 6000;
+
+  // A slot keeps 31 bits of its hash, and the lower 23 choose its place in the part.
+  static std::size_t part_of(std::uint64_t hash) { return (hash >> 23) % kParts; }
+  void split() {
+    parts_.resize(kParts);
+    for (const HashSlots<T> old = std::exchange(whole_, {}); const auto& slot : old.slots_)
+      if (slot.mark != 0) parts_[part_of(slot.mark)].insert(slot.mark, slot.value);
+  }
+
+  HashSlots<T> whole_;
   std::vector<HashSlots<T>> parts_;
 };
 

@@ -70,10 +70,18 @@ std::size_t Postings::memory_bytes() const {
 // Returns the first block that reaches to this document, or else the last one.
 std::size_t Postings::block_for(DocId doc) const {
   if (many_ == nullptr) return 0;
+  if (many_->back().last < doc) return many_->size() - 1;
   const Block* first = many_->data();
   for (std::size_t left = many_->size(); left > 1; left -= left / 2)
     first += first[left / 2 - 1].last < doc ? left / 2 : 0;
   return static_cast<std::size_t>(first - many_->data());
+}
+
+void Postings::prefetch_end(int step) const {
+  if (many_ == nullptr) return step == 0 ? prefetch_line(one_.end()) : void();
+  prefetch_line(step == 0   ? static_cast<const void*>(many_.get())
+                : step == 1 ? static_cast<const void*>(&many_->back())
+                            : many_->back().end());
 }
 
 Postings::Block& Postings::add_block(std::size_t number) {

@@ -57,6 +57,8 @@ class Postings {
   // for this document and field, and the second that it has one.
   std::ptrdiff_t insert(DocId doc, const Run& run);
   std::ptrdiff_t erase(DocId doc, std::uint32_t field);
+  // Fetches one more level of what appending a run will read, for a `step` from 0 to 2.
+  void prefetch_end(int step) const;
 
   class Reader {
    public:

@@ -44,6 +44,19 @@ class Window {
     return kWindowSize;
   }
   bool is_empty() const { return used_ == 0; }
+  DocId count() const {
+    DocId members = 0;
+    for_each_bit(used_, [&](DocId word) { members += count_bits(words_[word]); });
+    return members;
+  }
+  static const Window& full() {
+    static constexpr Window kFull = [] {
+      Window all;
+      all.words_.fill(all.used_ = ~std::uint64_t{0});
+      return all;
+    }();
+    return kFull;
+  }
   // `visit` may remove the member that it is given.
   template <class Visit>
   void for_each(const Visit& visit) const {
@@ -73,6 +86,13 @@ class Window {
   static_assert(kWindowSize == 64 * 64);
 
   static std::uint64_t bit(DocId number) { return std::uint64_t{1} << (number % 64); }
+  // Without the instruction, which the oldest processors lack, std::popcount calls a function.
+  static DocId count_bits(std::uint64_t bits) {
+    bits -= bits >> 1 & 0x5555555555555555;
+    bits = (bits & 0x3333333333333333) + (bits >> 2 & 0x3333333333333333);
+    return static_cast<DocId>(((bits + (bits >> 4)) & 0x0f0f0f0f0f0f0f0f) * 0x0101010101010101 >>
+                              56);
+  }
   static DocId lowest(std::uint64_t bits) { return static_cast<DocId>(std::countr_zero(bits)); }
   template <class Visit>
   static void for_each_bit(std::uint64_t bits, const Visit& visit) {

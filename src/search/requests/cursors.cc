@@ -6,21 +6,34 @@
 
 namespace banyan::search {
 
-Result<> Cursors::answer(resp::ReplyWriter& reply, const Request& request, Found found, Bytes user,
-                         Instant now) {
+Result<> Cursors::answer(resp::ReplyWriter& reply, const Request& request, Found found,
+                         Account account, Bytes user, Instant now) {
   if (request.cursor_count == 0) {
     request.is_aggregation ? write_rows(reply, request.columns, found, SIZE_MAX)
-                           : write_hits(reply, request, found);
+                           : write_hits(reply, request, std::move(found));
     return {};
   }
   close_idle(now);
   const std::lock_guard lock(mutex_);
   if (open_.size() >= kCursorsMax)
     return fail(fmt::format("{} cursors are open, which is the limit", kCursorsMax));
-  Cursor cursor{std::string(user),    request.columns,         std::move(found),
-                request.cursor_count, request.cursor_idle_max, now};
+  account.bytes_max -= account.bytes_max / 8;  // abandoned cursors must leave room for queries
+  Holding holding(std::move(account));
+  if (found.rows.size() > request.cursor_count) TRY_DO(holding.resize(found.rows.memory_bytes()));
+  Cursor cursor{std::move(holding),
+                std::string(user),
+                request.columns,
+                std::move(found),
+                request.cursor_count,
+                request.cursor_idle_max,
+                now};
   write_portion(reply, open_.emplace(++last_id_, std::move(cursor)).first);
   return {};
+}
+
+std::size_t Cursors::count() const {
+  const std::lock_guard lock(mutex_);
+  return open_.size();
 }
 
 Result<> Cursors::run(resp::ReplyWriter& reply, std::span<const Bytes> words, Bytes user,
@@ -54,8 +67,10 @@ void Cursors::write_portion(resp::ReplyWriter& reply, Open::iterator cursor) {
   Cursor& its = cursor->second;
   reply.array(2);
   write_rows(reply, its.columns, its.found, its.count);
-  reply.integer(its.found.rows.empty() ? 0 : static_cast<std::int64_t>(cursor->first));
-  if (its.found.rows.empty()) open_.erase(cursor);
+  const bool has_ended = its.found.rows.size() == 0;
+  reply.integer(has_ended ? 0 : static_cast<std::int64_t>(cursor->first));
+  (void)its.holding.resize(its.found.rows.memory_bytes());  // it can only shrink
+  if (has_ended) open_.erase(cursor);
 }
 
 void Cursors::close_idle(Instant now) {

@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "search/requests/request.h"
+#include "search/rows/account.h"
 
 namespace banyan::search {
 
@@ -21,15 +22,17 @@ class Cursors {
   // The seed keeps the ids of different processes apart.
   explicit Cursors(std::uint64_t seed) : last_id_(seed % (std::uint64_t{1} << 30) + 1) {}
 
-  // Writes the reply to a query, and opens a cursor if the request asks for one.
-  Result<> answer(resp::ReplyWriter& reply, const Request& request, Found found, Bytes user,
-                  Instant now);
+  // Writes the reply to a query, and opens a cursor in the account if the request asks for one.
+  Result<> answer(resp::ReplyWriter& reply, const Request& request, Found found, Account account,
+                  Bytes user, Instant now);
   // Runs FT.CURSOR READ or FT.CURSOR DEL.
   Result<> run(resp::ReplyWriter& reply, std::span<const Bytes> words, Bytes user, Instant now);
   void close_idle(Instant now);
+  std::size_t count() const;
 
  private:
   struct Cursor {
+    Holding holding;
     std::string user;
     std::vector<Column> columns;
     Found found;
@@ -40,7 +43,7 @@ class Cursors {
   using Open = std::map<std::uint64_t, Cursor>;
   void write_portion(resp::ReplyWriter& reply, Open::iterator cursor);
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   Open open_;
   std::uint64_t last_id_;
 };

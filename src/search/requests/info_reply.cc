@@ -121,20 +121,21 @@ void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Fig
   for (const Field& field : definition.fields) write_attribute(reply, field);
   write_sizes(map, figures);
   map.count("hash_indexing_failures", figures.failures);
-  map.count("indexing", figures.scanned_share < 1 ? 1 : 0);
+  map.count("indexing", figures.scanned_share < 1 && figures.build_error.empty() ? 1 : 0);
   map.member("percent_indexed").real(figures.scanned_share);
   map.member("gc_stats").map(0);
   map.member("cursor_stats").map(0);
   if (definition.stop_words != StopWords::english())
     map.texts("stopwords_list", definition.stop_words.words());
-  map.megabytes("total_index_memory_sz_mb",
-                figures.posting_bytes + figures.document_bytes + figures.vector_bytes);
+  map.megabytes("total_index_memory_sz_mb", figures.memory_bytes());
   map.count("unlinked_vectors", figures.unlinked_vectors);
   MapWriter errors(map.member("Index Errors"));
   errors.count("indexing failures", figures.failures);
   const bool has_failed = !figures.last_error.empty();
   errors.member("last indexing error").bulk(has_failed ? figures.last_error : "N/A");
   errors.member("last indexing error key").bulk(has_failed ? figures.last_error_key : "N/A");
+  errors.member("background indexing status")
+      .bulk(figures.build_error.empty() ? "OK" : "OOM failure");
 }
 
 }  // namespace banyan::search

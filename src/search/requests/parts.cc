@@ -4,6 +4,7 @@ namespace banyan::search {
 namespace {
 
 constexpr std::uint64_t kPartFormat = 1;
+constexpr Bytes kPartialMark = "G";  // packed slots begin with another byte
 constexpr double Figures::*kSummedFigures[] = {
     &Figures::documents,     &Figures::terms,           &Figures::records,
     &Figures::posting_bytes, &Figures::document_bytes,  &Figures::failures,
@@ -27,6 +28,7 @@ std::string Scope::encode() const {
   for (const std::uint64_t number : {kPartFormat, std::uint64_t{slot_count}, map_version})
     pack_number(out, number);
   pack_slots(out, slots);
+  if (takes_all_rows) pack_number(out, 1);
   return out;
 }
 
@@ -34,7 +36,7 @@ Result<Scope> Scope::decode(Bytes bytes) {
   Unpacker in(bytes);
   const bool is_known = in.number() == kPartFormat;
   const Scope scope{static_cast<std::uint32_t>(in.number(kClusterSlots)), in.number(),
-                    unpack_slots(in)};
+                    unpack_slots(in), !in.is_at_end()};
   const std::uint32_t count = scope.slot_count;
   if (!is_known || !in.is_good() || (count != 0 && count != kCodisSlots && count != kClusterSlots))
     return fail("the scope is damaged, or comes from a later version");
@@ -42,26 +44,20 @@ Result<Scope> Scope::decode(Bytes bytes) {
 }
 
 std::string Part::encode() const {
-  std::string out;
+  std::string out(is_partial ? kPartialMark : "");
   pack_slots(out, slots);
   pack_text(out, catalog);
   pack_text(out, error);
-  pack_number(out, found.total);
-  for (const Row& row : found.rows) {
-    pack_number(out, row.size());
-    for (const Value& value : row) value.pack(out);
-  }
-  return out;
+  pack_number(out, total);
+  return out += rows;
 }
 
 Result<Part> Part::decode(Bytes bytes) {
-  Unpacker in(bytes);
-  Part part{unpack_slots(in), std::string(in.text()), std::string(in.text()), {in.number()}};
-  while (!in.is_at_end()) {
-    Row& row = part.found.rows.emplace_back(in.count());
-    for (Value& value : row) value = Value::unpack(in);
-  }
-  if (!in.is_good()) return fail("a shard has sent a damaged part of the answer");
+  const bool is_partial = bytes.starts_with(kPartialMark);
+  Unpacker in(bytes.substr(is_partial ? kPartialMark.size() : 0));
+  Part part{unpack_slots(in), std::string(in.text()), std::string(in.text()), in.number(),
+            is_partial,       std::string(in.rest())};
+  if (!in.is_good()) return damaged_part();
   return part;
 }
 
@@ -69,7 +65,12 @@ Row Figures::as_row() const {
   Row row{Value::of_number(scanned_share), Value::of_text(last_error),
           Value::of_text(last_error_key)};
   for (const auto figure : kSummedFigures) row.push_back(Value::of_number(this->*figure));
+  row.push_back(Value::of_text(build_error));
   return row;
+}
+
+void Figures::add(const Figures& other) {
+  for (const auto figure : kSummedFigures) this->*figure += other.*figure;
 }
 
 void Figures::add(const Row& row) {
@@ -78,8 +79,9 @@ void Figures::add(const Row& row) {
     last_error = cell(row, 1).text;
     last_error_key = cell(row, 2).text;
   }
-  for (std::size_t slot = 3; const auto figure : kSummedFigures)
-    this->*figure += cell(row, slot++).number;
+  std::size_t slot = 3;
+  for (const auto figure : kSummedFigures) this->*figure += cell(row, slot++).number;
+  if (build_error.empty()) build_error = cell(row, slot).text;
 }
 
 }  // namespace banyan::search

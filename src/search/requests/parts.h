@@ -24,6 +24,8 @@ struct Scope {
   // stored a later one, keys may have left it, and it answers for nothing.
   std::uint64_t map_version = 0;
   Slots slots = {};
+  // A coordinator of version 0.4.0 takes neither partial rows nor numbers with a text.
+  bool takes_all_rows = true;
 
   std::string encode() const;
   static Result<Scope> decode(Bytes bytes);
@@ -33,21 +35,31 @@ struct Part {
   Slots slots = {};          // for which the shard answers
   std::string catalog = {};  // encoded; the index that it has used, and the alias that led there
   std::string error = {};    // the line of an error reply, or empty
-  Found found = {};
+  std::uint64_t total = 0;
+  bool is_partial = false;  // the rows are those of a grouping (rows/grouping.h)
+  std::string rows = {};    // packed; decode() does not check them
 
+  // The rows come last, so the caller may append further ones.
   std::string encode() const;
   static Result<Part> decode(Bytes bytes);
 };
+
+inline std::unexpected<Error> damaged_part() {
+  return fail("a shard has sent a damaged part of the answer");
+}
 
 // What FT.INFO reports of one index. A part carries it as its only row.
 struct Figures {
   double documents = 0, terms = 0, records = 0, posting_bytes = 0, document_bytes = 0;
   double failures = 0, scanned_share = 1, vector_bytes = 0, unlinked_vectors = 0;
   std::string last_error = {}, last_error_key = {};
+  std::string build_error = {};  // why the index is not being built; a line of an error reply
 
+  double memory_bytes() const { return posting_bytes + document_bytes + vector_bytes; }
   Row as_row() const;
   // Adds the figures of one shard. The scan has got as far as on the slowest.
   void add(const Row& row);
+  void add(const Figures& other);  // only the sums
 };
 
 }  // namespace banyan::search

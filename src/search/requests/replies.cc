@@ -91,18 +91,23 @@ void write_hit(resp::ReplyWriter& reply, const Request& request, const Row& row)
 
 }  // namespace
 
-void write_hits(resp::ReplyWriter& reply, const Request& request, const Found& found) {
+void write_hits(resp::ReplyWriter& reply, const Request& request, Found found) {
+  Row row;
   const std::size_t members =
       1U + request.with_scores + request.with_sort_keys + request.with_content;
   if (!is_resp3(reply)) {
     reply.array(1 + found.rows.size() * members);
     reply.integer(static_cast<std::int64_t>(found.total));
-    for (const Row& row : found.rows) write_hit(reply, request, row);
+    while (found.rows.size() != 0) {
+      found.rows.pop(row);
+      write_hit(reply, request, row);
+    }
     return;
   }
   write_result_map(reply, found.total, [&] {
     reply.array(found.rows.size());
-    for (const Row& row : found.rows) {
+    while (found.rows.size() != 0) {
+      found.rows.pop(row);
       reply.map(members + 1);
       write_hit(reply, request, row);
     }
@@ -112,19 +117,23 @@ void write_hits(resp::ReplyWriter& reply, const Request& request, const Found& f
 void write_rows(resp::ReplyWriter& reply, const std::vector<Column>& columns, Found& found,
                 std::size_t count) {
   count = std::min(count, found.rows.size());
+  Row row;
   if (!is_resp3(reply)) {
     reply.array(1 + count);
     reply.integer(static_cast<std::int64_t>(found.total));
-    for (; count > 0; --count, found.rows.pop_front())
-      write_cells(reply, columns, found.rows.front());
+    for (; count > 0; --count) {
+      found.rows.pop(row);
+      write_cells(reply, columns, row);
+    }
     return;
   }
   write_result_map(reply, found.total, [&] {
     reply.array(count);
-    for (; count > 0; --count, found.rows.pop_front()) {
+    for (; count > 0; --count) {
+      found.rows.pop(row);
       reply.map(2);
       reply.simple("extra_attributes");
-      write_cells(reply, columns, found.rows.front());
+      write_cells(reply, columns, row);
       reply.simple("values");
       reply.array(0);
     }

@@ -9,7 +9,7 @@
 
 namespace banyan::search {
 
-void write_hits(resp::ReplyWriter& reply, const Request& request, const Found& found);
+void write_hits(resp::ReplyWriter& reply, const Request& request, Found found);
 // Writes the first `count` rows of an aggregation, and removes them.
 void write_rows(resp::ReplyWriter& reply, const std::vector<Column>& columns, Found& found,
                 std::size_t count);

@@ -1,144 +1,96 @@
 #include "search/rows/pipeline.h"
 
-#include <fmt/core.h>
-
-#include <algorithm>
+#include "search/rows/account.h"
 
 namespace banyan::search {
-namespace {
 
-constexpr std::int64_t kWorkOfRow = 20, kWorkOfOrdering = 100;
-constexpr std::size_t kGroupsOfRowMax = 65536;
-
-}  // namespace
-
-std::unexpected<Error> too_much_memory(std::size_t bytes_max) {
-  return fail(fmt::format(
-      "the query needs more than {} bytes of memory; select fewer documents or load fewer fields",
-      bytes_max));
-}
-
-auto Pipeline::order_of(const Stage& stage) {
-  return [&keys = stage.keys](const Ranked& a, const Ranked& b) {
-    for (const SortKey& key : keys)
-      if (const int order =
-              compare_for_sorting(cell(a.row, key.slot), cell(b.row, key.slot), key.is_descending))
-        return order < 0;
-    return a.arrival < b.arrival;
-  };
-}
-
-Result<bool> Pipeline::advance(std::int64_t& work) {
-  while (stage_ < stages_.size()) {
-    if (work <= 0) return false;
-    const Stage& stage = stages_[stage_];
-    if (!found_.rows.empty()) {
-      TRY_DO(consume(stage, std::move(found_.rows.front()), work));
-      found_.rows.pop_front();
-      if (bytes_ > bytes_max_) return too_much_memory(bytes_max_);
-    } else if (!emit(stage, work)) {
-      if (stage.kind == Stage::Kind::filter || stage.kind == Stage::Kind::group || stage.sets_total)
-        found_.total = output_.size();
-      found_.rows.swap(output_);
-      arrivals_ = 0;
-      ++stage_;
-    }
+Pipeline::Pipeline(std::vector<Stage> stages, std::size_t bytes_max) : bytes_max_(bytes_max) {
+  for (Stage& each : stages) {
+    Step& step = steps_.emplace_back(std::move(each));
+    const Stage& stage = step.stage;
+    if (stage.kind == Stage::Kind::group)
+      step.grouping = std::make_unique<Grouping>(stage.keys, stage.reductions, bytes_max);
+    else if (!stage.keys.empty())
+      step.ranking = std::make_unique<Ranking>(stage.keys, stage.offset, stage.count);
   }
-  return true;
 }
 
-Result<> Pipeline::consume(const Stage& stage, Row row, std::int64_t& work) {
-  work -= kWorkOfRow;
-  if (stage.kind == Stage::Kind::group) return join_groups(stage, row, work);
-  if (stage.kind == Stage::Kind::arrange) {
-    work -= stage.keys.empty() ? 0 : kWorkOfOrdering;
-    rank(stage, std::move(row));
-    return {};
+Result<> Pipeline::feed(std::size_t first, Row& row, std::int64_t& work) {
+  constexpr std::int64_t kWorkOfRow = 15;
+  for (Step& step : std::span(steps_).subspan(first)) {
+    const Stage& stage = step.stage;
+    const std::uint64_t number = step.arrived++;
+    if (step.grouping != nullptr) return step.grouping->add(row, work);
+    if (step.ranking != nullptr) return (void)step.ranking->add(row, number, work), Result<>();
+    TRY(const bool passes, stage.kind == Stage::Kind::arrange
+                               ? number >= stage.offset && number - stage.offset < stage.count
+                               : compute(stage, row, work));
+    if (!passes) return {};
+    ++step.passed;
   }
-  work -= static_cast<std::int64_t>(size_of(stage.expression) * (8 + memory_of(row) / 64));
+  work -= kWorkOfRow + static_cast<std::int64_t>(memory_of(row) / 16);
+  output_.push(row);
+  return {};
+}
+
+// Runs APPLY or FILTER, and returns whether the row goes on.
+Result<bool> Pipeline::compute(const Stage& stage, Row& row, std::int64_t& work) const {
+  const std::size_t bytes = memory_of(row);
+  work -= static_cast<std::int64_t>(size_of(stage.expression) * (8 + bytes / 64));
   TRY(Value value, evaluate(stage.expression, row));
-  if (stage.kind == Stage::Kind::filter && !value.is_true()) return {};
-  if (stage.kind == Stage::Kind::apply) {
-    bytes_ += sizeof value + value.text.size();
-    set_cell(row, stage.slot, std::move(value));
-  }
-  output_.push_back(std::move(row));
-  return {};
-}
-
-// The heap has the last of the rows that are kept at its top.
-void Pipeline::rank(const Stage& stage, Row row) {
-  const std::size_t arrival = arrivals_++, kept = stage.offset + stage.count;
-  if (stage.keys.empty()) {
-    if (arrival >= stage.offset && arrival < kept) output_.push_back(std::move(row));
-    return;
-  }
-  const auto order = order_of(stage);
-  Ranked ranked{std::move(row), arrival};
-  if (heap_.size() == kept) {
-    if (kept == 0 || !order(ranked, heap_.front())) return;
-    std::pop_heap(heap_.begin(), heap_.end(), order);
-    heap_.pop_back();
-  }
-  heap_.push_back(std::move(ranked));
-  std::push_heap(heap_.begin(), heap_.end(), order);
-}
-
-// A row whose key is a list belongs to a group for each of its items.
-Result<> Pipeline::join_groups(const Stage& stage, const Row& row, std::int64_t& work) {
-  std::vector<Row> choices;
-  std::size_t combinations = 1;
-  for (const SortKey& key : stage.keys) {
-    const Value& value = cell(row, key.slot);
-    Row& items = choices.emplace_back();
-    if (value.is(Value::Kind::list)) items = value.items();
-    if (items.empty())
-      items.push_back(value.has_content() && !value.is(Value::Kind::list) ? value : Value::null());
-    combinations *= items.size();
-    if (combinations > kGroupsOfRowMax)
-      return fail(fmt::format("a row may belong to at most {} groups", kGroupsOfRowMax));
-  }
-  for (std::size_t combination = 0; combination < combinations; ++combination) {
-    Row keys;
-    std::string packed;
-    for (std::size_t rest = combination; const Row& items : choices) {
-      keys.push_back(items[rest % items.size()]);
-      keys.back().pack(packed);
-      rest /= items.size();
-    }
-    const auto [at, is_new] = group_numbers_.try_emplace(std::move(packed), groups_.size());
-    if (is_new) {
-      bytes_ += 2 * memory_of(keys) + stage.reductions.size() * sizeof(Accumulator);
-      groups_.push_back({std::move(keys), std::vector<Accumulator>(stage.reductions.size())});
-    }
-    for (std::size_t i = 0; i < stage.reductions.size(); ++i)
-      bytes_ += groups_[at->second].accumulators[i].add(stage.reductions[i], row);
-    work -= kWorkOfOrdering + kWorkOfRow * std::ssize(stage.reductions);
-    if (bytes_ > bytes_max_) break;
-  }
-  return {};
-}
-
-// Passes on one of the rows that a stage has held back. Returns false if there is none.
-bool Pipeline::emit(const Stage& stage, std::int64_t& work) {
-  work -= kWorkOfOrdering;
-  if (!groups_.empty()) {
-    Group& group = groups_.front();
-    for (std::size_t i = 0; i < stage.reductions.size(); ++i)
-      group.row.push_back(group.accumulators[i].finish(stage.reductions[i]));
-    output_.push_back(std::move(group.row));
-    groups_.pop_front();
-    group_numbers_.erase(group_numbers_.begin());
-    return true;
-  }
-  if (heap_.size() <= stage.offset) {
-    heap_.clear();
-    return false;
-  }
-  std::pop_heap(heap_.begin(), heap_.end(), order_of(stage));
-  output_.push_front(std::move(heap_.back().row));
-  heap_.pop_back();
+  if (stage.kind == Stage::Kind::filter) return value.is_true();
+  if (bytes + value.text.size() > bytes_max_) return too_much_memory(bytes_max_);
+  set_cell(row, stage.slot, std::move(value));
   return true;
+}
+
+Result<> Pipeline::push_partial(const Row& row, std::int64_t& work) {
+  if (steps_.empty() || steps_[0].grouping == nullptr)
+    return fail("a shard has sent groups for a query without any");
+  return steps_[0].grouping->add_partial(row, work);
+}
+
+bool Pipeline::is_satisfied() const {
+  for (const Step& step : steps_)
+    if (const Stage& stage = step.stage; stage.kind != Stage::Kind::apply)
+      return stage.kind == Stage::Kind::arrange &&
+             (stage.count == 0 || (step.ranking == nullptr && step.passed == stage.count));
+  return false;
+}
+
+Result<bool> Pipeline::finish(std::int64_t& work) {
+  Row row;
+  std::uint64_t number = 0;
+  while (finished_ < steps_.size()) {
+    if (work <= 0) return false;
+    Step& step = steps_[finished_];
+    const Emitted emitted = step.grouping != nullptr
+                                ? step.grouping->emit(row, step.stage.is_partial, work)
+                            : step.ranking != nullptr ? step.ranking->emit(row, number, work)
+                                                      : Emitted::all;
+    if (emitted == Emitted::all) ++finished_;
+    if (emitted != Emitted::row) continue;
+    ++step.passed;
+    TRY_DO(feed(finished_ + 1, row, work));
+  }
+  return true;
+}
+
+Found Pipeline::take(std::uint64_t total) {
+  for (const Step& step : steps_)
+    if (const Stage& stage = step.stage;
+        stage.kind == Stage::Kind::filter || stage.kind == Stage::Kind::group || stage.sets_total)
+      total = step.passed;
+  return {total, std::exchange(output_, {})};
+}
+
+std::size_t Pipeline::memory_bytes() const {
+  std::size_t bytes = output_.memory_bytes();
+  for (const Step& step : steps_)
+    bytes += step.grouping != nullptr  ? step.grouping->memory_bytes()
+             : step.ranking != nullptr ? step.ranking->memory_bytes()
+                                       : 0;
+  return bytes;
 }
 
 }  // namespace banyan::search

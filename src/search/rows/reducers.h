@@ -31,24 +31,40 @@ struct Reduction {
 
 std::optional<Reduction::Kind> find_reducer(Bytes name);
 
+// All functions that take `work` spend some of it.
 class Accumulator {
  public:
-  // Returns the bytes of memory that the row has added.
-  std::size_t add(const Reduction& reduction, const Row& row);
+  // These two functions return the bytes of memory that they have added. The second takes what
+  // pack_some() of another accumulator has written.
+  std::size_t add(const Reduction& reduction, const Row& row, std::int64_t& work);
+  std::size_t merge(const Reduction& reduction, Unpacker& state, std::int64_t& work);
+
+  // Moves a part of the state to `out`, and returns true if more is left.
+  bool pack_some(const Reduction& reduction, std::string& out, std::int64_t& work);
+  // Frees a part of what finish() does not need, and returns true if more is left.
+  bool shed(std::int64_t& work);
   Value finish(const Reduction& reduction);
 
  private:
   // Most reducers need only a few numbers, so this part is allocated by those that need it.
   struct Collected {
     std::set<std::string> seen;
-    std::vector<double> numbers;
+    // Two heaps, of the numbers up to the quantile and of the negated other ones.
+    std::vector<double> lower, higher;
     Value result, key;
   };
-  Collected& collected();
-  std::size_t add_distinct(const Value& value);
-  void add_number(Reduction::Kind kind, double number);
+  struct Sums {
+    double count = 0, total = 0, squares = 0;
+  };
 
-  double count_ = 0, total_ = 0, squares_ = 0;
+  Collected& collected();
+  std::size_t add_value(const Reduction& reduction, const Value& value, const Value& key,
+                        std::int64_t& work);
+  std::size_t add_distinct(const Reduction& reduction, const Value& value, std::int64_t& work);
+  void add_to_quantile(double fraction, double number);
+  void add_sums(Reduction::Kind kind, const Sums& more);
+
+  Sums sums_;
   std::unique_ptr<Collected> collected_;
 };
 

@@ -9,14 +9,25 @@
 namespace banyan::search {
 namespace {
 
-Value unpack_item(Unpacker& in, Value::Kind last_kind) {
-  Value value{static_cast<Value::Kind>(in.number(std::to_underlying(last_kind)))};
-  if (value.is(Value::Kind::number)) value.number = in.fixed<double>();
-  if (value.kind >= Value::Kind::text) value.text = in.text();
-  return value;
-}
+// The packed kind of a number with a text. Version 0.4.0 cannot read it.
+constexpr std::uint64_t kSpelledNumber = 5;
 
 }  // namespace
+
+Value Value::of_stored_number(double number, const std::function<std::string()>& spelling) {
+  Value value = of_number(number);
+  if (std::abs(number) >= 0x1p53) {
+    if (std::string digits = spelling(); digits.find_first_not_of("-0123456789") == Bytes::npos)
+      value.text = std::move(digits);
+  } else if (number == std::trunc(number)) {
+    return value;
+  }
+  if (const std::string usual = format_number(number); value.text == usual)
+    value.text.clear();
+  else if (value.text.empty() && parse_double(usual) != number)
+    value.text = fmt::format("{}", number);
+  return value;
+}
 
 std::optional<double> Value::as_number() const {
   if (is(Kind::number)) return number;
@@ -25,8 +36,8 @@ std::optional<double> Value::as_number() const {
 }
 
 std::string Value::as_text() const {
-  if (is(Kind::number)) return format_number(number);
-  return is(Kind::text) ? text : "";
+  if (is(Kind::number) && text.empty()) return format_number(number);
+  return is(Kind::list) ? "" : text;
 }
 
 void Value::add(const Value& item) {
@@ -44,17 +55,24 @@ void Value::add_text(Bytes item) {
 
 std::vector<Value> Value::items() const {
   std::vector<Value> all;
-  for (Unpacker in(text); !in.is_at_end();) all.push_back(unpack_item(in, Kind::text));
+  for (Unpacker in(text); !in.is_at_end();) all.emplace_back().unpack(in, Kind::text);
   return all;
 }
 
 void Value::pack(std::string& out) const {
-  pack_number(out, std::to_underlying(kind));
+  const bool is_spelled = is(Kind::number) && !text.empty();
+  pack_number(out, is_spelled ? kSpelledNumber : std::to_underlying(kind));
   if (is(Kind::number)) pack_fixed(out, number == 0 ? 0.0 : number);  // -0 groups with 0
-  if (kind >= Kind::text) pack_text(out, text);
+  if (kind >= Kind::text || is_spelled) pack_text(out, text);
 }
 
-Value Value::unpack(Unpacker& in) { return unpack_item(in, Kind::list); }
+void Value::unpack(Unpacker& in, Kind last_kind) {
+  const std::uint64_t code = in.number(kSpelledNumber);
+  kind = code == kSpelledNumber ? Kind::number : static_cast<Kind>(code);
+  if (kind > last_kind) in.spoil();
+  number = is(Kind::number) ? in.fixed<double>() : 0;
+  text = code >= std::to_underlying(Kind::text) ? in.text() : "";
+}
 
 void Value::write(resp::ReplyWriter& reply) const {
   switch (kind) {
@@ -62,7 +80,7 @@ void Value::write(resp::ReplyWriter& reply) const {
     case Kind::null:
       return reply.null();
     case Kind::number:
-      return reply.bulk(format_number(number));
+      return reply.bulk(as_text());
     case Kind::text:
       return reply.bulk(text);
     case Kind::list:

@@ -2,10 +2,13 @@
 //
 // Vocabulary   A value is *missing* if the document lacks the field. It is *null* if the document
 //              has JSON's null there, or if a function has no result.
-// Invariants   A list keeps its items packed in `text`, and none of them is a list.
+// Invariants   A list keeps its items packed in `text`, and none of them is a list. A number has a
+//              `text` only if it comes from a key, and format_number() would lose some of its
+//              digits.
 // Threads      None; values.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +23,8 @@ struct Value {
 
   static Value null() { return {Kind::null}; }
   static Value of_number(double number) { return {Kind::number, number}; }
+  // `spelling` returns the number as the key has it, and is called only for a large one.
+  static Value of_stored_number(double number, const std::function<std::string()>& spelling);
   static Value of_truth(bool holds) { return of_number(holds ? 1 : 0); }
   static Value of_text(std::string text) { return {Kind::text, 0, std::move(text)}; }
   static Value list() { return {Kind::list}; }
@@ -37,7 +42,7 @@ struct Value {
   std::vector<Value> items() const;
 
   void pack(std::string& out) const;
-  static Value unpack(Unpacker& in);
+  void unpack(Unpacker& in, Kind last_kind = Kind::list);
   void write(resp::ReplyWriter& reply) const;
 
   Kind kind = Kind::missing;

@@ -119,16 +119,22 @@ Catalog Catalog::unions_with(const Catalog& other) const {
 }
 
 void Catalog::merge(const Catalog& other) {
-  for (auto& [name, entry] : other.later_than(*this).entries_) entries_[name] = std::move(entry);
-  forget_old_drops();
+  bool has_drops = false;
+  for (auto& [name, entry] : other.later_than(*this).entries_) {
+    has_drops |= entry.is_dropped();
+    entries_[name] = std::move(entry);
+  }
+  if (has_drops && entries_.size() > kDroppedNamesMax) forget_old_drops();
 }
 
 void Catalog::forget_old_drops() {
-  std::vector<std::pair<std::uint64_t, std::string>> dropped;
+  std::vector<std::pair<std::uint64_t, Bytes>> dropped;
   for (const auto& [name, entry] : entries_)
     if (entry.is_dropped()) dropped.emplace_back(entry.version, name);
-  std::ranges::sort(dropped, std::greater<>());
-  for (std::size_t i = kDroppedNamesMax; i < dropped.size(); ++i) entries_.erase(dropped[i].second);
+  if (dropped.size() <= kDroppedNamesMax) return;
+  std::ranges::nth_element(dropped, dropped.begin() + kDroppedNamesMax, std::greater<>());
+  for (const auto& [version, name] : std::span(dropped).subspan(kDroppedNamesMax))
+    entries_.erase(entries_.find(name));
 }
 
 std::uint64_t Catalog::next_version(Bytes name, UnixMs now) const {
@@ -160,8 +166,14 @@ void Catalog::point(const Catalog& base, Bytes alias, Bytes index, UnixMs now) {
       with_words({.version = base.next_version(alias, now), .target = std::string(index)});
 }
 
+// If the earlier drops came from a clock that is ahead, this one must not be forgotten before them.
 void Catalog::drop(const Catalog& base, Bytes name, UnixMs now) {
-  entries_[std::string(name)] = {.version = base.next_version(name, now)};
+  std::size_t count = 0;
+  std::uint64_t latest = 0;
+  for (const auto& [other, entry] : base.entries_)
+    if (entry.is_dropped()) ++count, latest = std::max(latest, entry.version);
+  const std::uint64_t least = count < kDroppedNamesMax ? 0 : std::min(latest + 1, 0UL + INT64_MAX);
+  entries_[std::string(name)] = {.version = std::max(base.next_version(name, now), least)};
 }
 
 void Catalog::set_replaced(const Catalog& base) {

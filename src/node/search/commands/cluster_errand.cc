@@ -19,7 +19,8 @@ class ClusterErrand final : public search::Errand {
   };
   ClusterErrand(Node& node, search::Words words, search::Coordinator::Settings settings,
                 Client client)
-      : Errand(node.env().main_loop(), std::move(words), std::move(settings)),
+      : Errand(node.env().main_loop(), std::move(words), std::move(settings),
+               &node.search().turns()),
         node_(node),
         client_(std::move(client)) {}
 
@@ -83,7 +84,7 @@ Result<> coordinate(commands::Call& call) {
   node.env().main_loop().post(
       [&node, words = std::move(words),
        settings = search::Coordinator::Settings{node.settings().limits.search_timeout,
-                                                node.search().query_bytes_max(), permit_of(call)},
+                                                node.search().account(), permit_of(call)},
        client = ClusterErrand::Client{reply, user_name_of(call), call.db.number()}]() mutable {
         std::make_shared<ClusterErrand>(node, std::move(words), std::move(settings),
                                         std::move(client))

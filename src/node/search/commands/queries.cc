@@ -27,25 +27,28 @@ class LocalQuery final : public commands::LongCommand {
         is_part_(scope.has_value()),
         wanted_(scope ? *scope : whole_scope(node_)),
         began_(loop_.precise_now()),
-        execution_(words, {is_part_, node_.search().query_bytes_max(), permit_of(call)}) {}
+        account_(node_.search().account()),
+        execution_(std::make_unique<search::Execution>(
+            words, search::Execution::Settings{is_part_, account_, permit_of(call)})) {
+    ++node_.search().queries.running;
+  }
 
-  bool needs_keys() const override { return execution_.needs_keys(); }
+  bool needs_keys() const override { return execution_->needs_keys(); }
 
   bool step(UnixMs now) override {
     // A replica that lacks the memory for two copies drops its data before it loads new ones.
     if (node_.policy().loading) return error_ = Errc::loading, true;
-    if (execution_.needs_keys() && wanted_.slot_count != 0)
-      wanted_now_ = answerable(node_, wanted_, loop_.now());
-    if (execution_.needs_keys() && is_part_)
+    if (needs_keys() && wanted_.slot_count != 0) scope_ = answerable(node_, wanted_, loop_.now());
+    if (needs_keys() && is_part_)
       catalog_ = node_.search().catalog_of(database_).about(index_).encode();
     const Result<bool> is_done =
-        execution_.advance(node_.search().indexes_of(database_), wanted_now_, now);
+        execution_->advance(node_.search().indexes_of(database_), scope_, now);
     if (!is_done) error_ = is_done.error();
     if (!is_done || *is_done) return true;
     const Duration timeout =
-        execution_.request().timeout.value_or(node_.settings().limits.search_timeout);
+        execution_->request().timeout.value_or(node_.settings().limits.search_timeout);
     if (timeout == 0us || loop_.precise_now() - began_ < timeout) return false;
-    error_.emplace(Errc::custom, execution_.awaits_scan()
+    error_.emplace(Errc::custom, execution_->awaits_scan()
                                      ? "TRYAGAIN The index is still being built; FT.INFO shows "
                                        "the progress"
                                      : "Timeout limit was reached");
@@ -53,31 +56,55 @@ class LocalQuery final : public commands::LongCommand {
   }
 
   Result<> write(resp::ReplyWriter& reply) override {
-    if (is_part_) {
-      reply.bulk(search::Part{wanted_now_.slots, catalog_, error_ ? error_->reply_line() : "",
-                              error_ ? search::Found() : execution_.take()}
-                     .encode());
-      return {};
-    }
-    if (error_) return std::unexpected(*error_);
-    if (wanted_now_.slots != wanted_.slots)
-      return fail(Errc::custom, "TRYAGAIN This node does not serve all slots at the moment");
-    return node_.search().cursors().answer(reply, execution_.request(), execution_.take(), user_,
-                                           loop_.now());
+    auto& counts = node_.search().queries;
+    const Result<> written = is_part_ ? write_part(reply) : write_answer(reply);
+    ++counts.ended;
+    if (error_ || !written) ++counts.failed;
+    counts.microseconds += static_cast<std::uint64_t>((loop_.precise_now() - began_) / 1us);
+    end();
+    return written;
+  }
+
+  std::shared_ptr<void> take_remains() override {
+    end();
+    return std::move(execution_);
   }
 
  private:
+  void end() { node_.search().queries.running -= std::exchange(has_ended_, true) ? 0 : 1; }
+
+  Result<> write_part(resp::ReplyWriter& reply) {
+    search::Found found = error_ ? search::Found() : execution_->take();
+    std::string part =
+        search::Part{error_ ? scope_.slots : execution_->slots(), catalog_,
+                     error_ ? error_->reply_line() : "", found.total, execution_->is_partial()}
+            .encode();
+    found.rows.move_to(part);
+    reply.bulk(part);
+    return {};
+  }
+
+  Result<> write_answer(resp::ReplyWriter& reply) {
+    if (error_) return std::unexpected(*error_);
+    if (execution_->slots() != wanted_.slots)
+      return fail(Errc::custom, "TRYAGAIN This node does not serve all slots at the moment");
+    return node_.search().cursors().answer(reply, execution_->request(), execution_->take(),
+                                           account_, user_, loop_.now());
+  }
+
   Node& node_;
   Loop& loop_;
   const unsigned database_;
   const std::string user_, index_;
   const bool is_part_;
   const search::Scope wanted_;
-  search::Scope wanted_now_;  // those of the slots that the node had in the last slice
-  std::string catalog_;       // of the last slice
+  search::Scope scope_ = wanted_;  // those of the slots that the node had in the last slice
+  std::string catalog_;            // of the last slice
   const Instant began_;
-  search::Execution execution_;
+  const search::Account account_;
+  std::unique_ptr<search::Execution> execution_;
   std::optional<Error> error_;
+  bool has_ended_ = false;
 };
 
 Result<search::Figures> figures_of(commands::Call& call, Bytes name) {
@@ -115,7 +142,7 @@ Result<> run_query_part(commands::Call& call) {
   search::Part part{answerable(node, scope, now).slots,
                     node.search().catalog_of(call.db.number()).about(call.arg(3)).encode()};
   const Result<search::Figures> figures = figures_of(call, call.arg(3));
-  figures ? part.found.rows.push_back(figures->as_row())
+  figures ? search::pack_row(part.rows, figures->as_row())
           : void(part.error = figures.error().reply_line());
   call.reply.bulk(part.encode());
   return {};

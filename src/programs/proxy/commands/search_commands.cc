@@ -8,7 +8,6 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr std::size_t kSearchBytesMax = 1UL << 30;
 // The servers apply their search-timeout. This limits the wait for one that cannot be reached.
 constexpr Duration kSearchTimeoutMax = 30s;
 
@@ -46,7 +45,7 @@ class ProxyErrand final : public search::Errand {
  public:
   ProxyErrand(const Call& call, search::Coordinator::Settings settings, PendingReply& pending)
       : Errand(call.client.worker().loop(), {call.words().begin(), call.words().end()},
-               std::move(settings)),
+               std::move(settings), &call.client.login().backend().searches),
         worker_(call.client.worker()),
         backend_(call.client.login().backend()),
         pending_(pending),
@@ -111,6 +110,59 @@ class ProxyErrand final : public search::Errand {
   std::vector<client::Place> places_;
 };
 
+// Passes a search on to the one server that can answer it, when its turn has come.
+class PlainSearch final : public client::Answer {
+ public:
+  PlainSearch(const Call& call, PendingReply& pending)
+      : loop_(call.client.worker().loop()),
+        backend_(call.client.login().backend()),
+        pending_(pending),
+        facts_(*call.request.facts),
+        words_(call.words().begin(), call.words().end()),
+        options_(call_options(call.client, call.request)),
+        deadline_(loop_.now() + options_.timeout) {
+    options_.is_alone = true;
+    options_.encoded = {};
+    ++backend_.sessions;  // keeps the router, even if the client leaves
+  }
+
+  // The object destroys itself after the reply.
+  void start() {
+    if (search::Turns::Turn turn = backend_.searches.try_take()) return send(std::move(turn));
+    backend_.searches.wait(options_.timeout, [this](search::Turns::Turn turn) {
+      if (turn == nullptr || !pending_.is_awaited())
+        return on_reply(fmt::format("-{}\r\n", search::Turns::kRefusal));
+      client::Router& router = backend_.router;
+      send(std::move(turn));
+      router.flush();
+    });
+  }
+
+ private:
+  void send(search::Turns::Turn turn) {
+    turn_ = std::move(turn);
+    options_.timeout = std::max<Duration>(deadline_ - loop_.now(), 1ms);
+    client::run_command(backend_.router, &facts_, search::views_of(words_), options_, *this);
+  }
+  void on_reply(Bytes reply) override { end().on_reply(reply); }
+  void on_failure(const client::Failure& failure) override { end().on_failure(failure); }
+  PendingReply& end() {
+    const std::unique_ptr<PlainSearch> self(this);
+    --backend_.sessions;
+    backend_.unused_since = loop_.now();
+    return pending_;
+  }
+
+  Loop& loop_;
+  Backend& backend_;
+  PendingReply& pending_;
+  const client::CommandFacts& facts_;
+  const search::Words words_;
+  client::CallOptions options_;
+  const Instant deadline_;
+  search::Turns::Turn turn_;
+};
+
 std::shared_ptr<const users::User> limited_user_of(Client& client) {
   const Guard* const guard = client.login().guard();
   if (guard == nullptr || guard->user() == nullptr) return nullptr;
@@ -124,7 +176,8 @@ std::shared_ptr<const users::User> limited_user_of(Client& client) {
 void coordinate_search(const Call& call) {
   Client& client = call.client;
   search::Coordinator::Settings settings{
-      std::min(request_timeout(client.login()), kSearchTimeoutMax), kSearchBytesMax,
+      std::min(request_timeout(client.login()), kSearchTimeoutMax),
+      client.worker().common().search_account,
       [](const search::Definition&, bool) { return Result<>(); }};
   if (auto user = limited_user_of(client))
     settings.permit = search::permit_for(
@@ -150,9 +203,7 @@ void run_search_command(const Call& call) {
     PendingReply& pending = begin_server_call(client, call.request, call.request.raw.size());
     follow_write(client, pending, &facts);
     client.replies().hold_up_later_requests();
-    client::CallOptions options = call_options(client, call.request);
-    options.is_alone = true;
-    client::run_command(client.login().router(), &facts, call.words(), options, pending);
+    (new PlainSearch(call, pending))->start();
   } else if (facts.name.starts_with("ft._") && facts.name != "ft._list") {
     call.reply_error(
         fmt::format("ERR {} needs a connection to a server, not to a proxy", upper(facts.name)));

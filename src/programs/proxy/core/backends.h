@@ -28,6 +28,7 @@
 #include "programs/proxy/links/topologies.h"
 #include "programs/proxy/pinning/key_prefix.h"
 #include "proxy_settings/settings.h"
+#include "search/coordinator/turns.h"
 
 namespace banyan::proxy {
 
@@ -53,12 +54,13 @@ struct Access {
 
 struct Backend {
   Backend(Loop& loop, const client::Deployment& deployment, std::uint64_t seed)
-      : router(loop, deployment, seed), channels(loop, router) {
+      : router(loop, deployment, seed), channels(loop, router), searches(loop) {
     if (deployment.has_slots()) router.set_on_route_changed([this] { channels.follow_soon(); });
   }
 
   client::Router router;
   Channels channels;
+  search::Turns searches;
   std::unique_ptr<HotValues> hot;     // null if all replies come from servers
   std::unique_ptr<KeyPrefix> prefix;  // null unless its clients are pinned to a slot
   // The index of its first origin in the pool's ring; a pinned backend has only that one.

@@ -52,6 +52,7 @@ struct Common {
   std::unique_ptr<UserFile> user_file = {};  // null if the servers check the users
   SharedUsers users = {};                    // as read from the file at the start
   std::unique_ptr<search::Cursors> cursors = {};
+  search::Account search_account = {};
 };
 
 // The time during which a proxy wants its clients to leave; see drain.h.

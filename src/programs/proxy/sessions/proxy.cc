@@ -17,6 +17,12 @@ Result<> check_drain_address(const Operation& operation, const std::vector<Pool>
 
 }  // namespace
 
+static std::size_t search_bytes_max(Env& env) {
+  constexpr std::size_t kMost = 1UL << 30;
+  const std::size_t machine = env.process_stats().total_memory_bytes;
+  return machine == 0 ? kMost : std::min(kMost, machine / 4);
+}
+
 Proxy::Proxy(Env& env, Settings settings, FinishSending finish_sending)
     : settings_(std::make_shared<const Settings>(std::move(settings))),
       common_{.env = env,
@@ -29,7 +35,8 @@ Proxy::Proxy(Env& env, Settings settings, FinishSending finish_sending)
                                                  settings_->operation.clients_max),
               .server_log = std::make_unique<ServerLog>(env),
               .topologies = std::make_unique<Topologies>(),
-              .cursors = std::make_unique<search::Cursors>(random_seed(env))} {}
+              .cursors = std::make_unique<search::Cursors>(random_seed(env)),
+              .search_account = {search_bytes_max(env)}} {}
 
 Proxy::~Proxy() {
   workers_.clear();  // their clients use the other members until they are destroyed
