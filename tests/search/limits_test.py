@@ -164,3 +164,12 @@ def test_a_restore_keeps_newer_keys_and_aliases_in_its_indexes(nodes: Nodes):
     destination.succeed("restore", "--into", url(node), "--replace")
     assert node.call("FT.SEARCH", "shop", "*", "LIMIT", 0, 0) == [5000]
     assert len(index_info(node)["attributes"]) == 3
+
+
+def test_an_index_of_all_keys_spares_the_slot_map_when_it_deletes_them(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("HSET", "banyan:slots", "version", 1)
+    fill(node, 3)
+    node.call("FT.CREATE", "all", "SCHEMA", "kind", "TAG")
+    node.call("FT.DROPINDEX", "all", "DD")
+    assert node.call("KEYS", "*") == [b"banyan:slots"]

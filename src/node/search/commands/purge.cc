@@ -19,7 +19,7 @@ class Purge : public std::enable_shared_from_this<Purge> {
         database_(call.db.number()),
         name_(name),
         definition_(node_.search().catalog_of(database_).find(name)->definition),
-        scope_(scope.value_or(search::Scope())),
+        scope_(scope.value_or(search::Scope{search::kClusterSlots, 0, ~search::Slots()})),
         is_part_(scope.has_value()),
         after_(std::move(after)),
         checks_homes_(!node_.policy().other_homes.empty()) {}
@@ -114,7 +114,7 @@ class Purge : public std::enable_shared_from_this<Purge> {
   const unsigned database_;
   const std::string name_;
   const std::shared_ptr<const search::Definition> definition_;
-  search::Scope scope_;
+  search::Scope scope_;  // it never has the slot map of sharded groups
   const bool is_part_;
   const AfterPurge after_;
   bool checks_homes_;  // the first pass deletes nothing
