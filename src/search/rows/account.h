@@ -24,7 +24,7 @@ class Holding {
  public:
   explicit Holding(Account account) : account_(std::move(account)) {}
   Holding(Holding&& other) noexcept
-      : account_(other.account_), bytes_(std::exchange(other.bytes_, 0)) {}
+      : account_(std::move(other.account_)), bytes_(std::exchange(other.bytes_, 0)) {}
   Holding& operator=(Holding&&) = delete;
   ~Holding() { (void)resize(0); }
 

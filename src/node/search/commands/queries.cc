@@ -57,7 +57,7 @@ class LocalQuery final : public commands::LongCommand {
 
   Result<> write(resp::ReplyWriter& reply) override {
     auto& counts = node_.search().queries;
-    const Result<> written = is_part_ ? write_part(reply) : write_answer(reply);
+    Result<> written = is_part_ ? write_part(reply) : write_answer(reply);
     ++counts.ended;
     if (error_ || !written) ++counts.failed;
     counts.microseconds += static_cast<std::uint64_t>((loop_.precise_now() - began_) / 1us);
