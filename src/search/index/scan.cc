@@ -58,8 +58,8 @@ void Scan::advance(UnixMs now, std::int64_t& work, const std::function<bool()>& 
 void Scan::pay(const Room& before, const Room& after) {
   const std::int64_t bytes = std::max<std::int64_t>(after.thread_bytes - before.thread_bytes, 0);
   // The room does not show the excess, which the server does not count.
-  if (taken_ == 0 || before.bytes + std::min(left_, 0L) > left_)
-    left_ = std::max(before.bytes, 0L) + std::min(left_, 0L);
+  const std::int64_t free = std::max(before.bytes, 0L) - excess_of_pass();
+  left_ = taken_ == 0 ? free : std::max(left_, free);
   left_ -= bytes;
   taken_ += bytes;
   if (left_ < -after.allowance) fail_largest();

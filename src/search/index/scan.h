@@ -40,10 +40,10 @@ class Scan {
   // table() whenever it does.
   void advance(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on);
   double share_of(const Index& index) const;
-  // The memory that the present pass has taken beyond its room, and that of the indexes which have
-  // failed and have not been emptied yet.
+  // The memory that the present pass has taken beyond its room, or may take in its next slice, and
+  // that of the indexes which have failed and have not been emptied yet.
   std::size_t excess_bytes() const {
-    return static_cast<std::size_t>(std::max(-left_, 0L) + failed_bytes_);
+    return static_cast<std::size_t>(excess_of_pass() + failed_bytes_);
   }
   void on_failures_emptied() { failed_bytes_ = 0; }
   // Returns the indexes that have been completed or have failed since the last call.
@@ -51,6 +51,10 @@ class Scan {
 
  private:
   void visit_bucket(UnixMs now, std::int64_t& work);
+  std::int64_t excess_of_pass() const {
+    constexpr std::int64_t kBytesOfSlice = 512L << 10;
+    return taken_ == 0 ? 0 : std::max(kBytesOfSlice - left_, 0L);
+  }
   void end_pass();
   void pay(const Room& before, const Room& after);
   void fail_largest();
