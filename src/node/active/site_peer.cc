@@ -98,9 +98,9 @@ void SitePeer::ask_for_nodes() {
   });
   if (context_.now() < asks_at_) return;
   std::vector<Address> all = addresses_;
-  for (const SiteNode& node : nodes_)
-    if (const Address address{node.host, node.port, {}}; std::ranges::count(all, address) == 0)
-      all.push_back(address);
+  for (const auto& [address, time] : listed_)
+    if (const Address its{address.first, address.second, {}}; std::ranges::count(all, its) == 0)
+      all.push_back(its);
   const auto has_answered = [](const SiteConnection& its) { return its.awaited() == 0; };
   if (asked_.empty() || (!is_linked() && all.size() > 1)) {
     asked_.remove_if(has_answered);
@@ -131,6 +131,11 @@ void SitePeer::take_nodes(const Address& from, const resp::Value& reply) {
   is_refused_ = false;
   failure_.clear();
   nodes_ = std::move(nodes);
+  // A replica is missing from the replies while it connects again, and may then be promoted.
+  constexpr Duration kRemembered = 30s;
+  const Instant now = context_.now();
+  for (const SiteNode& node : nodes_) listed_[{node.host, node.port}] = now;
+  std::erase_if(listed_, [&](const auto& each) { return each.second + kRemembered < now; });
   make_links();
 }
 

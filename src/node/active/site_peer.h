@@ -9,6 +9,7 @@
 #pragma once
 
 #include <list>
+#include <map>
 
 #include "base/link_error.h"
 #include "node/active/site_link.h"
@@ -62,7 +63,8 @@ class SitePeer {
   SiteFeeds& feeds_;
   const std::string name_;
   const std::vector<Address> addresses_;
-  std::vector<SiteNode> nodes_;
+  std::vector<SiteNode> nodes_;                                      // of the last reply
+  std::map<std::pair<std::string, std::uint16_t>, Instant> listed_;  // when last, by address
   std::list<SiteLink> links_;
 
   std::list<SiteConnection> asked_;  // at most one for each address
