@@ -165,6 +165,7 @@ void Spool::write_next() {
   if (batch->parcels.empty()) return;
   if (!is_last_open_ || segments_.back()->size >= segment_bytes()) {
     if (is_last_open_) segments_.back()->target.reset();
+    close_unused();  // under fast writes, they would fill a small disk before the next tick
     segments_.push_back(std::make_shared<Parcel::Segment>());
     batch->new_path = fmt::format("temp-spool-{}-{}", node_.env().process_id(), ++segments_made_);
   }
@@ -226,6 +227,10 @@ void Spool::tick() {
   // With nothing to write, there is no other way to learn that the disk works again.
   if (stored_.empty() && !is_writing_ && node_.env().main_loop().now() >= retry_at_)
     trouble_.clear();
+  close_unused();
+}
+
+void Spool::close_unused() {
   if (!segments_.empty() && segments_.back().use_count() == 1) is_last_open_ = false;
   std::erase_if(segments_, [this](std::shared_ptr<Parcel::Segment>& segment) {
     if (segment.use_count() > 1) return false;

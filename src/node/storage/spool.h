@@ -115,6 +115,7 @@ class Spool {
 
   ParcelPtr make(std::string bytes);
   void write_next();
+  void close_unused();
   void fill(Batch& batch);
   static Result<> write(Files& files, Batch& batch);
   void on_written(Batch& batch);
