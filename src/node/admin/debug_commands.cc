@@ -13,6 +13,7 @@
 #include "node/clients/deferred.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/families.h"
+#include "node/search/search_driver.h"
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
 #include "node/stored_settings.h"
@@ -90,6 +91,12 @@ Result<> reply_buffer(Call& call) {
 
 Result<> set_active_expire(Call& call) {
   node_of(call).active_expiry().enabled = is_on(call, 2);
+  call.reply.ok();
+  return {};
+}
+
+Result<> set_active_indexing(Call& call) {
+  node_of(call).search().allow_scans(is_on(call, 2));
   call.reply.ok();
   return {};
 }
@@ -184,6 +191,8 @@ Result<> debug_help(Call& call) {
       "    End the process with a segmentation fault.",
       "SET-ACTIVE-EXPIRE <0|1>",
       "    Disable or enable the active deletion of expired keys.",
+      "SET-ACTIVE-INDEXING <0|1>",
+      "    Disable or enable the building of search indexes in the background.",
       "SET-DISABLE-DENY-SCRIPTS <0|1>",
       "    Accepted, without effect.",
       "SET-SKIP-CHECKSUM-VALIDATION <0|1>",
@@ -263,6 +272,7 @@ constexpr Debug kDebugs[] = {
     {"replybuffer", 4, 4, false, reply_buffer},
     {"segfault", 2, kAny, false, segfault},
     {"set-active-expire", 3, 3, true, set_active_expire},
+    {"set-active-indexing", 3, 3, true, set_active_indexing},
     {"set-disable-deny-scripts", 3, 3, true, allow_scripts_all},
     {"set-skip-checksum-validation", 3, 3, true, skip_checksums},
     {"sleep", 3, 3, false, sleep},

@@ -63,6 +63,8 @@ void SearchDriver::tick(std::size_t room_for_queries) {
   cursors_.close_idle(node_.main_worker().loop().now());
   links_.close_idle(node_.main_worker().loop().now());
   room_for_queries_ = room_for_queries;
+  // Workers that have found no table in one pass may be needed for the next.
+  if (is_scanning_.load()) wake_workers();
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
     if (const search::Indexes* const indexes = indexes_of(database);
         indexes != nullptr && indexes->must_tend_failures())
@@ -73,8 +75,7 @@ void SearchDriver::tend_failures() {
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
     if (search::Indexes* const indexes = indexes_of(database))
       free_later(indexes->tend_failures(node_.env().unix_ms()));
-  is_scanning_.store(true);
-  node_.wake_main();
+  begin_scanning();
 }
 
 // ---- What operators see.
@@ -86,7 +87,8 @@ search::Indexes::Census SearchDriver::census() const {
   return all;
 }
 
-// A primary must keep its clients while it builds an index that another site has just defined.
+// A primary is not refused for an index that is new to it, such as one from another site, because
+// its clients have nowhere else to go.
 Result<> SearchDriver::readiness() const {
   const search::Indexes::Census all = census();
   const std::size_t count = node_.policy().is_replica ? all.unready : all.reloading;
@@ -142,8 +144,7 @@ void SearchDriver::merge(unsigned database, const search::Catalog& change,
   for (const auto& [name, entry] : change.entries())
     if (const search::Index* const index = indexes.find(name); index != nullptr && work > 0)
       indexes.scan_for(*index, how.now, work);
-  is_scanning_.store(true);
-  node_.wake_main();
+  begin_scanning();
 }
 
 void SearchDriver::adopt(const search::Catalogs& catalogs,
@@ -155,25 +156,36 @@ void SearchDriver::adopt(const search::Catalogs& catalogs,
            .graphs = graphs.contains(database) ? &graphs.at(database) : nullptr});
 }
 
+void SearchDriver::begin_scanning() {
+  is_scanning_.store(may_scan_);
+  wake_workers();
+}
+
+void SearchDriver::wake_workers() {
+  for (const std::unique_ptr<Worker>& worker : node_.workers()) worker->loop().post([] {});
+}
+
+// A scan begins only alone on the node, so none can begin before `is_scanning_` is cleared.
 bool SearchDriver::do_work(Worker& worker) {
   const Worker::Inside inside(worker);
   const UnixMs now = worker.dispatcher().context().now;
   has_work_.store(false);
-  const bool scans = worker.number() == 0 && is_scanning_.exchange(false);
+  const bool scans = is_scanning_.load();
   std::int64_t work = search::kWorkOfSlice / 2;
-  bool has_more = false, has_graphs = false;
+  bool has_more = false, is_scanning = false, has_graphs = false;
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
     search::Indexes* const indexes = indexes_of(database);
     if (indexes == nullptr) continue;
     settle(*indexes, now);
     if (scans) {
       const Instant began = worker.loop().precise_now();
-      has_more |= scan(*indexes, now, work);
-      build_time_ += worker.loop().precise_now() - began;
+      has_more |= scan(*indexes, worker.number(), now, work);
+      is_scanning |= indexes->is_scanning();
+      build_ticks_ += (worker.loop().precise_now() - began).count();
     }
     has_graphs |= indexes->has_graphs();
   }
-  if (has_more) is_scanning_.store(true);
+  if (scans && !is_scanning) is_scanning_.store(false);
   if (worker.number() == 0) {
     wants_linking_.store(false);
     if (has_graphs && !is_linking_) begin_linking();
@@ -213,13 +225,13 @@ void SearchDriver::settle(search::Indexes& indexes, UnixMs now) {
   });
 }
 
-// Returns true if a scan is still incomplete.
-bool SearchDriver::scan(search::Indexes& indexes, UnixMs now, std::int64_t& work) {
-  while (const std::optional<std::uint32_t> table = indexes.table_to_scan()) {
+// Returns true if the scan has more to do for this worker.
+bool SearchDriver::scan(search::Indexes& indexes, unsigned worker, UnixMs now, std::int64_t& work) {
+  while (const std::optional<std::uint32_t> table = indexes.table_to_scan(worker)) {
     if (work <= 0) return true;
     const store::LockSet partition = store::lock_of_table(*table);
     node_.keyspace().lock(partition);
-    indexes.scan_partition(*table % node_.keyspace().partition_count(), now, work);
+    indexes.scan_table(worker, *table, now, work);
     node_.keyspace().unlock(partition);
   }
   return false;

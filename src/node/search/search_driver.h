@@ -60,15 +60,17 @@ class SearchDriver {
   };
   const Survey& survey();
 
-  // The time that the main worker has spent on scans. Alone on the node.
-  Duration build_time() const { return build_time_; }
+  // For tests. A query still builds the index that it needs. Alone on the node.
+  void allow_scans(bool is_allowed) { may_scan_ = is_allowed, begin_scanning(); }
+  // The time that the workers have spent on scans. Any thread.
+  Duration build_time() const { return Duration(build_ticks_.load()); }
 
   // Ten times a second, on the main worker, with what the budget has left for queries.
   void tick(std::size_t room_for_queries);
   // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
   bool on_turn(Worker& worker) {
-    return (has_work_.load() ||
-            (worker.number() == 0 && (is_scanning_.load() || wants_linking_.load()))) &&
+    return (has_work_.load() || is_scanning_.load() ||
+            (worker.number() == 0 && wants_linking_.load())) &&
            do_work(worker);
   }
 
@@ -85,7 +87,9 @@ class SearchDriver {
  private:
   bool do_work(Worker& worker);
   void settle(search::Indexes& indexes, UnixMs now);
-  bool scan(search::Indexes& indexes, UnixMs now, std::int64_t& work);
+  void begin_scanning();
+  void wake_workers();
+  bool scan(search::Indexes& indexes, unsigned worker, UnixMs now, std::int64_t& work);
   void begin_linking();
   search::Room find_room() const;
   void free_later(search::Indexes::Gone gone);
@@ -98,8 +102,9 @@ class SearchDriver {
   const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
   const search::Account account_;
   std::atomic<std::size_t> room_for_queries_ = SIZE_MAX;  // within the budget
+  bool may_scan_ = true;
   Survey survey_;
-  Duration build_time_{};
+  std::atomic<Duration::rep> build_ticks_ = 0;
   Instant next_survey_{};
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;

@@ -1,147 +1,91 @@
 #include "search/index/contents.h"
 
 namespace banyan::search {
-namespace {
-
-constexpr std::size_t kStemmedBytesMin = 4;
-// Keeps phrases from reaching from one string of a JSON array into the next.
-constexpr std::uint32_t kPositionsBetweenValues = 100;
-
-}  // namespace
 
 Contents::Contents(const HashSecret& secret, OnNewTerm on_new_term)
-    : secret_(secret),
-      on_new_term_(std::move(on_new_term)),
-      words_(secret, {.has_positions = true}),
-      stems_(secret, {.has_positions = true, .is_ordered = false}) {}
+    : words_(secret, {.has_positions = true}),
+      stems_(secret, {.has_positions = true, .is_ordered = false}),
+      secret_(secret),
+      on_new_term_(std::move(on_new_term)) {}
 
 void Contents::set_definition(const Definition& definition) {
   definition_ = &definition;
   for (const Field& field : std::span(definition.fields).subspan(fields_.size())) {
-    OfField& its = fields_.emplace_back(secret_);
+    OfField& its = *fields_.emplace_back(std::make_unique<OfField>(secret_));
     if (field.type == FieldType::vector) its.vectors.emplace(field.vector.graph);
   }
 }
 
-std::uint32_t Contents::apply(const Edit& edit, const Captured& value) {
+std::uint32_t Contents::apply(const Edit& edit, Reading& reading) {
   const Field& field = definition_->fields[edit.field];
-  OfField& its = fields_[edit.field];
+  const Captured& value = reading.values()[edit.field];
+  OfField& its = *fields_[edit.field];
   CHECK(value.state != Captured::State::invalid);
   if (field.is_unindexed) return 0;
-  std::uint32_t words = 0;
   if (value.state == Captured::State::missing) {
     if (field.indexes_missing)
       edit.adds ? its.missing.insert(edit.doc, {}) : its.missing.erase(edit.doc, 0);
-  } else if (field.type == FieldType::text) {
-    words = apply_words(edit, value.values);
-  } else if (field.type == FieldType::tag) {
-    apply_tags(edit, value.values);
+  } else if (field.type <= FieldType::tag) {
+    const Terms::Range range = reading.analyse(edit.field);
+    Terms& terms = reading.terms();
+    enter(field.type == FieldType::tag ? its.tags : words_, edit, terms, terms.words(range));
+    enter(stems_, edit, terms, terms.stems(range));
+    return range.word_count;
   } else if (field.type == FieldType::vector) {
     edit.adds ? its.vectors->add(edit.doc, value.values) : its.vectors->remove(edit.doc);
-  } else if (edit.adds) {
-    numbers_.resize(value.values.size() / sizeof(double));
-    std::memcpy(numbers_.data(), value.values.data(), value.values.size());
-    its.numbers.add(edit.doc, numbers_);
   } else {
-    its.numbers.remove(edit.doc);
+    edit.adds ? its.numbers.add(edit.doc, value.values) : its.numbers.remove(edit.doc);
   }
-  if (value.values.size() > 64 * 1024) free_large_buffers();
-  return words;
+  return 0;
 }
 
-void Contents::free_large_buffers() {
-  for (std::string* const buffer : {&texts_, &word_, &positions_}) std::string().swap(*buffer);
-  occurrences_ = std::vector<Occurrence>();
-  stemmed_ = std::vector<Occurrence>();
-  numbers_ = std::vector<double>();
-}
-
-void Contents::collect(std::vector<Occurrence>& to, Bytes term, std::uint32_t position) {
-  to.push_back({hash_bytes(term, secret_), texts_.size(), static_cast<std::uint32_t>(term.size()),
-                position});
-  texts_ += term;
-}
-
-std::uint32_t Contents::apply_words(const Edit& edit, Bytes values) {
-  const Field& field = definition_->fields[edit.field];
-  std::uint32_t position = 0, count = 0;
-  for (Unpacker in(values); !in.is_at_end(); position += kPositionsBetweenValues) {
-    Bytes text = in.text();
-    if (text.empty() && field.indexes_empty) collect(occurrences_, "", position);
-    while (take_word(text, word_)) {
-      if (definition_->stop_words.contains(word_)) continue;
-      collect(occurrences_, word_, position);
-      if (!field.is_unstemmed && word_.size() >= kStemmedBytesMin)
-        if (const Bytes stem = stemmers_.stem(edit.language, word_); stem != word_)
-          collect(stemmed_, stem, position);
-      ++position;
-      ++count;
-    }
-  }
-  enter(words_, edit, occurrences_);
-  enter(stems_, edit, stemmed_);
-  texts_.clear();
-  return count;
-}
-
-void Contents::apply_tags(const Edit& edit, Bytes values) {
-  const Field& field = definition_->fields[edit.field];
-  for (Unpacker in(values); !in.is_at_end();) {
-    const Bytes value = in.text();
-    for (std::size_t begin = 0; begin <= value.size();) {
-      const std::size_t end = field.separator == 0
-                                  ? value.size()
-                                  : std::min(value.find(field.separator, begin), value.size());
-      word_ = field.separator == 0 ? value : trim(value.substr(begin, end - begin));
-      if (!field.is_case_sensitive) fold_case(word_);
-      if (!word_.empty() || field.indexes_empty) collect(occurrences_, word_, 0);
-      begin = end + 1;
-    }
-  }
-  enter(fields_[edit.field].tags, edit, occurrences_);
-  texts_.clear();
-}
-
-// Makes one run of the occurrences of each term, and empties the list.
-void Contents::enter(Dictionary& dictionary, const Edit& edit, std::vector<Occurrence>& all) {
-  if (all.size() > 1)
-    std::ranges::sort(all, [this](const Occurrence& a, const Occurrence& b) {
-      if (a.hash != b.hash) return a.hash < b.hash;
-      return std::pair(text_of(a), a.position) < std::pair(text_of(b), b.position);
-    });
+void Contents::enter(Dictionary& dictionary, const Edit& edit, const Terms& all,
+                     std::span<const Terms::Term> terms) {
   const auto field = static_cast<std::uint32_t>(edit.field);
-  for (auto each = all.begin(), fetched = each; each != all.end();) {
-    if (each >= fetched && all.size() > 1) {
-      std::array<std::uint64_t, Dictionary::kPrefetchedMax> hashes{};
-      std::size_t count = 0;
-      for (fetched = each; fetched != all.end() && count < hashes.size(); ++fetched)
-        hashes[count++] = fetched->hash;
-      dictionary.prefetch(std::span(hashes).first(count));
-    }
-    const Bytes term = text_of(*each);
-    positions_.clear();
-    for (std::uint32_t previous = 0; each != all.end() && same_bytes(text_of(*each), term); ++each)
-      pack_number(positions_, each->position - std::exchange(previous, each->position));
-    if (!edit.adds) {
-      dictionary.remove(term, edit.doc, field);
-    } else if (dictionary.add(term, edit.doc, {field, positions_})) {
-      on_new_term_(dictionary, term);
-    }
+  for (const Terms::Term& term : terms) {
+    const Dictionary::Hashed text{all.text(term), term.probe.hash()};
+    if (!edit.adds)
+      dictionary.remove(text, edit.doc, field);
+    else if (dictionary.add(text, edit.doc, {field, all.positions(term)}))
+      on_new_term_(dictionary, text.text);
   }
-  all.clear();
+}
+
+// The terms of a long text would push each other out of the caches.
+void Contents::prefetch(DocId doc, Forecast& edit, Reading& reading, int step) const {
+  const Terms::Range& range = edit.terms;
+  constexpr std::size_t kTermsMax = 2048;
+  const auto fetch = [&](const Dictionary& dictionary, std::span<Terms::Term> terms, int level) {
+    for (Terms::Term& term : terms.first(std::min(terms.size(), kTermsMax)))
+      dictionary.prefetch(term.probe, doc, level);
+  };
+  const FieldType type = definition_->fields[edit.field].type;
+  if (type == FieldType::text && step == 0) {
+    words_.prefetch(), stems_.prefetch();
+  } else if (type == FieldType::text) {
+    fetch(words_, reading.terms().words(range), step - 1);
+    fetch(stems_, reading.terms().stems(range), step - 1);
+  } else if (step == 0) {
+    prefetch_line(&fields_[edit.field]);
+  } else if (const OfField& its = *fields_[edit.field]; type == FieldType::tag) {
+    step == 1 ? its.tags.prefetch() : fetch(its.tags, reading.terms().words(range), step - 2);
+  } else if (type != FieldType::vector) {
+    its.numbers.prefetch(doc, reading.values()[edit.field].values, step - 1, edit.place);
+  }
 }
 
 void Contents::clear_window(DocId number) {
-  for (OfField& field : fields_) {
-    field.numbers.clear_window(number);
-    if (field.vectors) field.vectors->clear_window(number);
+  for (const std::unique_ptr<OfField>& field : fields_) {
+    field->numbers.clear_window(number);
+    if (field->vectors) field->vectors->clear_window(number);
   }
 }
 
 void Contents::add_figures(Figures& figures) const {
   std::size_t records = words_.run_count() + stems_.run_count();
   std::size_t bytes = words_.memory_bytes() + stems_.memory_bytes();
-  for (const OfField& field : fields_) {
+  for (const std::unique_ptr<OfField>& each : fields_) {
+    const OfField& field = *each;
     if (field.vectors) {
       const vectors::Graph& graph = field.vectors->graph();
       figures.vector_bytes += static_cast<double>(field.vectors->memory_bytes());

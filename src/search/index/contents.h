@@ -6,11 +6,9 @@
 // Threads      None.
 #pragma once
 
-#include <deque>
 #include <functional>
 
-#include "search/index/sources.h"
-#include "search/index/stemmers.h"
+#include "search/index/reading.h"
 #include "search/index/vector_field.h"
 #include "search/postings/dictionary.h"
 #include "search/postings/numbers.h"
@@ -30,19 +28,28 @@ class Contents {
     DocId doc;
     std::size_t field;
     bool adds;  // otherwise it removes
-    Bytes language;
   };
   // Returns the number of words in the value.
-  std::uint32_t apply(const Edit& edit, const Captured& value);
+  std::uint32_t apply(const Edit& edit, Reading& reading);
+  // A value that will probably be added or removed.
+  struct Forecast {
+    std::size_t field;
+    bool adds;
+    Terms::Range terms;
+    const void* place = nullptr;  // see Numbers::prefetch()
+  };
+  // See Index::prefetch().
+  void prefetch(DocId doc, Forecast& edit, Reading& reading, int step) const;
+  static constexpr std::size_t kHeadBytes = 32;  // every edit reads so much of the object
   void clear_window(DocId number);
 
   const Dictionary& words() const { return words_; }
   const Dictionary& stems() const { return stems_; }
-  const Dictionary& tags(std::size_t field) const { return fields_[field].tags; }
-  const Numbers& numbers(std::size_t field) const { return fields_[field].numbers; }
-  const Postings& missing(std::size_t field) const { return fields_[field].missing; }
-  const VectorField& vectors(std::size_t field) const { return *fields_[field].vectors; }
-  VectorField& vectors(std::size_t field) { return *fields_[field].vectors; }
+  const Dictionary& tags(std::size_t field) const { return fields_[field]->tags; }
+  const Numbers& numbers(std::size_t field) const { return fields_[field]->numbers; }
+  const Postings& missing(std::size_t field) const { return fields_[field]->missing; }
+  const VectorField& vectors(std::size_t field) const { return *fields_[field]->vectors; }
+  VectorField& vectors(std::size_t field) { return *fields_[field]->vectors; }
   void add_figures(Figures& figures) const;
 
  private:
@@ -54,32 +61,15 @@ class Contents {
     std::optional<VectorField> vectors;
     Postings missing{false};
   };
-  // A term that lies in `texts_`, and where it stands in its field.
-  struct Occurrence {
-    std::uint64_t hash;
-    std::size_t begin;
-    std::uint32_t size, position;
-  };
 
-  std::uint32_t apply_words(const Edit& edit, Bytes values);
-  void apply_tags(const Edit& edit, Bytes values);
-  void collect(std::vector<Occurrence>& to, Bytes term, std::uint32_t position);
-  Bytes text_of(const Occurrence& each) const {
-    return Bytes(texts_).substr(each.begin, each.size);
-  }
-  void enter(Dictionary& dictionary, const Edit& edit, std::vector<Occurrence>& all);
-  void free_large_buffers();
+  void enter(Dictionary& dictionary, const Edit& edit, const Terms& all,
+             std::span<const Terms::Term> terms);
 
+  const Definition* definition_ = nullptr;
+  std::vector<std::unique_ptr<OfField>> fields_;
+  Dictionary words_, stems_;
   const HashSecret secret_;
   const OnNewTerm on_new_term_;
-  const Definition* definition_ = nullptr;
-  Dictionary words_, stems_;
-  std::deque<OfField> fields_;
-  Stemmers stemmers_;
-  // Buffers that one call leaves for the next.
-  std::string texts_, word_, positions_;
-  std::vector<Occurrence> occurrences_, stemmed_;
-  std::vector<double> numbers_;
 };
 
 }  // namespace banyan::search

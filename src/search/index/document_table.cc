@@ -4,10 +4,20 @@
 
 namespace banyan::search {
 
-void DocumentTable::prefetch(std::uint64_t hash, int step) const {
-  if (step == 0) return slots_.of(hash).prefetch(hash);
-  if (const std::optional<DocId> doc = slots_.of(hash).find(hash, [](DocId) { return true; }))
-    step == 1 ? prefetch_line(&at(*doc)) : prefetch_line(at(*doc).key_bytes.get());
+void DocumentTable::prefetch(std::uint64_t hash, int step, DocId& doc) const {
+  if (step == 0) return slots_.of(hash).prefetch(hash), prefetch_line(pages_.data());
+  if (step == 1) doc = slots_.of(hash).find(hash, [](DocId) { return true; }).value_or(first_free_);
+  const Page* const page = step <= 3 && doc < end() ? pages_[doc / kWindowSize].get() : nullptr;
+  const DocId offset = doc % kWindowSize;
+  if (page == nullptr) return;
+  if (step == 1) {
+    prefetch_line(page);
+    page->live.prefetch(offset);
+    if (doc == first_free_) page->used.prefetch(offset);
+  } else if (offset < page->documents.size()) {
+    const Document& document = page->documents[offset];
+    step == 2 ? prefetch_line(&document) : prefetch_line(document.key_bytes.get());
+  }
 }
 
 DocId DocumentTable::add(Bytes key, std::uint64_t hash) {

@@ -43,8 +43,9 @@ class DocumentTable {
         .find(hash, [&](DocId doc) { return same_bytes(at(doc).key(), key); })
         .value_or(kNoDoc);
   }
-  // Fetches one more level of what find() will read, for a `step` from 0 to 2.
-  void prefetch(std::uint64_t hash, int step) const;
+  // Each step fetches one more level of what find() and add() will read. From the second on, `doc`
+  // is the number that the key probably has or will get.
+  void prefetch(std::uint64_t hash, int step, DocId& doc) const;
   DocId add(Bytes key, std::uint64_t hash);
   // Returns true if the document was the last of its window. Requires: it is not live.
   bool erase(DocId doc, std::uint64_t hash);
@@ -66,9 +67,9 @@ class DocumentTable {
 
  private:
   struct Page {
-    Window used, live;
-    DocId count = 0;
     std::vector<Document> documents;
+    DocId count = 0;
+    Window used, live;
   };
 
   SplitHashSlots<DocId> slots_;

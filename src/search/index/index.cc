@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "data/values/hash_value.h"
-#include "search/requests/options.h"
 
 namespace banyan::search {
 
@@ -18,65 +17,43 @@ void Index::report(const Note& note) {
   });
 }
 
-Index::Index(Bytes name, std::shared_ptr<const Definition> definition, const HashSecret& secret)
-    : name_(name),
-      documents_(definition->score),
-      contents_(secret, [this](const Dictionary& dictionary, Bytes term) {
-        report([&](Watch& watch) { watch.new_terms.emplace_back(&dictionary, term); });
-      }) {
-  extend(std::move(definition));
-  const Definition& its = *definition_;
-  if (!its.language_field.empty()) language_source_.emplace(its.language_field, its.is_json);
-  if (!its.score_field.empty()) score_source_.emplace(its.score_field, its.is_json);
+Index::Index(Bytes name, std::shared_ptr<const Definition> definition, Extractors& extractors,
+             const HashSecret& secret)
+    : documents_(definition->score),
+      contents_(secret,
+                [this](const Dictionary& dictionary, Bytes term) {
+                  report([&](Watch& watch) { watch.new_terms.emplace_back(&dictionary, term); });
+                }),
+      name_(name) {
+  extend(std::move(definition), extractors);
 }
 
-void Index::extend(std::shared_ptr<const Definition> definition) {
+void Index::extend(std::shared_ptr<const Definition> definition, Extractors& extractors) {
   definition_ = std::move(definition);
-  const Definition& its = *definition_;
-  contents_.set_definition(its);
-  while (sources_.size() < its.fields.size())
-    sources_.emplace_back(its.fields[sources_.size()].path, its.is_json);
-  has_graphs_ = std::ranges::any_of(its.fields, &Field::has_graph);
+  extractor_ = extractors.of(*definition_);
+  contents_.set_definition(extractor_->definition());
+  has_graphs_ = std::ranges::any_of(definition_->fields, &Field::has_graph);
   watches_.clear();
-  if (its.filter.empty()) return;
-  filter_loads_.clear();
-  Result<Expression> filter = parse_expression(its.filter, [&](Bytes name) -> Result<std::size_t> {
-    const Load load = load_of(name, &its);
-    filter_loads_.emplace_back(load, Source(load.path, its.is_json));
-    return filter_loads_.size() - 1;
-  });
-  CHECK(filter.has_value());  // parse_definition() has accepted it
-  filter_ = *std::move(filter);
 }
 
-void Index::capture(const store::Entry& entry, std::string& out) const {
-  for (std::size_t i = 0; i < sources_.size(); ++i)
-    search::capture(sources_[i], definition_->fields[i], entry, out);
-  if (language_source_) search::capture(*language_source_, Field(), entry, out);
+void Index::prefetch() const {
+  const auto* const end = reinterpret_cast<const char*>(&contents_) + Contents::kHeadBytes;
+  for (const auto* at = reinterpret_cast<const char*>(this); at < end + 63; at += 64)
+    prefetch_line(at);
 }
 
-void Index::read(Bytes captured, UnixMs as_of, Values& values) const {
-  CHECK(!captured.empty());
-  Unpacker in(captured);
-  values.fields.resize(sources_.size());
-  for (Captured& field : values.fields) field = read_captured(in, as_of);
-  values.language.clear();
-  if (!language_source_) return;
-  if (const Captured name = read_captured(in, as_of); name.state == Captured::State::present)
-    values.language = parse_language(Unpacker(name.values).text()).value_or("");
+void Index::prefetch(Update& update, int step) const {
+  documents_.prefetch(update.key.hash, step, update.doc);
+  for (Contents::Forecast& edit : update.edits)
+    contents_.prefetch(update.doc, edit, edit.adds ? update.present : update.old, step);
 }
 
-bool Index::admits(const store::Entry& entry, const Values& values, UnixMs as_of) {
-  if (filter_) {
-    Row row;
-    for (const auto& [load, source] : filter_loads_) row.push_back(source.load(load, entry, as_of));
-    if (const Result<Value> holds = evaluate(*filter_, row); !holds || !holds->is_true())
-      return false;
-  }
-  const auto invalid = std::ranges::find(values.fields, Captured::State::invalid, &Captured::state);
-  if (invalid == values.fields.end()) return true;
-  const Field& field =
-      definition_->fields[static_cast<std::size_t>(invalid - values.fields.begin())];
+bool Index::admits(const Update& update, UnixMs as_of) {
+  if (!extractor_->passes_filter(*update.entry, as_of)) return false;
+  const std::span<const Captured> values = update.present.values();
+  const auto invalid = std::ranges::find(values, Captured::State::invalid, &Captured::state);
+  if (invalid == values.end()) return true;
+  const Field& field = definition_->fields[static_cast<std::size_t>(invalid - values.begin())];
   ++failures_.failures;
   failures_.last_error =
       fmt::format("The value of '{}' does not suit a {} field", field.name, name_of(field.type));
@@ -84,79 +61,61 @@ bool Index::admits(const store::Entry& entry, const Values& values, UnixMs as_of
     failures_.last_error += fmt::format(
         ", which needs {} finite elements of the type {}", field.vector.graph.space.dimension,
         vectors::kElementNames[std::to_underlying(field.vector.graph.space.element)]);
-  failures_.last_error_key = entry.key().substr(0, 256);
+  failures_.last_error_key = update.key.text.substr(0, 256);
   return false;
 }
 
-void Index::update(const store::Key& key, Bytes before, const store::Entry* entry, UnixMs now) {
+void Index::update(Update& update) {
+  const store::Key& key = update.key;
+  const store::Entry* const entry = update.entry;
   DocId doc = documents_.find(key.text, key.hash);
+  if (doc != kNoDoc && update.is_unchanged && may_have_readers()) before_change(key, *entry);
   const UnixMs was_as_of = doc == kNoDoc ? 0 : forget_deadline(doc);
-  const UnixMs as_of = std::max(now, was_as_of);
+  const UnixMs as_of = std::max(update.now, was_as_of);
   const std::optional<UnixMs> due = entry ? next_field_expiry(*entry, as_of) : std::nullopt;
   if (doc == kNoDoc && !due) return;
   if (doc == kNoDoc) doc = documents_.add(key.text, key.hash);
   report([doc](Watch& watch) { watch.documents.push_back(doc); });
-  const bool was_live = documents_.is_live(doc);
-  if (was_live) read(before, was_as_of, before_);
-  captured_size_ = before.size();
+  Reading* const old = documents_.is_live(doc) ? &update.old : nullptr;
+  CHECK(old == nullptr || !update.before.empty());
+  if (old != nullptr && (update.is_unchanged || was_as_of != 0))
+    old->read(*extractor_, update.before, was_as_of);
+  captured_size_ = due ? update.captured.size() : update.before.size();
   if (!due) {
-    change(doc, was_live ? &before_ : nullptr, nullptr);
+    change(doc, old, nullptr);
     if (documents_.erase(doc, key.hash)) contents_.clear_window(doc / kWindowSize);
     return;
   }
-  capture(*entry, captured_);
-  captured_size_ = captured_.size();
-  read(captured_, as_of, after_);
-  change(doc, was_live ? &before_ : nullptr, admits(*entry, after_, as_of) ? &after_ : nullptr);
-  captured_.size() > 64 * 1024 ? std::string().swap(captured_) : captured_.clear();
+  if (as_of != update.now) update.present.read(*extractor_, update.captured, as_of);
+  change(doc, old, admits(update, as_of) ? &update.present : nullptr);
   documents_.expiries.set(doc, entry->expiry());
-  if (score_source_) {
-    const double score = score_source_->load({}, *entry, as_of).as_number().value_or(NAN);
-    documents_.scores.set(doc,
-                          static_cast<float>(std::abs(score) <= 1e30 ? score : definition_->score));
-  }
+  if (const std::optional<float> score = extractor_->score(*entry, as_of))
+    documents_.scores.set(doc, *score);
   if (values::soonest_field_expiry(entry->type(), entry->body()) == kNoExpiry) return;
   deadlines_.emplace(doc, Deadline{as_of, *due});
   due_.emplace(*due, doc);
 }
 
-std::int64_t Index::refresh(const store::Key& key, const store::Entry& entry, UnixMs now) {
-  std::string before;
-  if (documents_.find(key.text, key.hash) != kNoDoc) {
-    if (may_have_readers()) before_change(key, entry);
-    capture(entry, before);
-  }
-  update(key, before, &entry, now);
-  return work_of(captured_size_);
-}
-
 // A null pointer means that the document was not live, or is not any more.
-void Index::change(DocId doc, const Values* before, const Values* after) {
+void Index::change(DocId doc, Reading* before, Reading* after) {
   DocumentTable::Document& document = documents_.at(doc);
-  const auto language_of = [this](const Values& values) {
-    return Bytes(values.language.empty() ? definition_->language : values.language);
-  };
+  const std::size_t fields = extractor_->definition().fields.size();
   total_length_ -= document.length;
-  for (std::size_t field = 0; field < sources_.size(); ++field) {
+  for (std::size_t field = 0; field < fields; ++field) {
     const bool was_indexed = before != nullptr && field < document.fields;
-    if (was_indexed && after != nullptr && before->fields[field] == after->fields[field] &&
-        before->language == after->language)
-      continue;
-    if (was_indexed)
-      document.length -=
-          contents_.apply({doc, field, false, language_of(*before)}, before->fields[field]);
-    if (after != nullptr)
-      document.length +=
-          contents_.apply({doc, field, true, language_of(*after)}, after->fields[field]);
+    if (was_indexed && after != nullptr && before->agrees_with(*after, field)) continue;
+    if (was_indexed) document.length -= contents_.apply({doc, field, false}, *before);
+    if (after != nullptr) document.length += contents_.apply({doc, field, true}, *after);
   }
   CHECK(after != nullptr || document.length == 0);
   total_length_ += document.length;
-  document.fields = static_cast<std::uint16_t>(sources_.size());
+  document.fields = static_cast<std::uint16_t>(fields);
   documents_.set_live(doc, after != nullptr);
 }
 
 // Returns the time as of which the document was indexed, or 0 if that does not matter.
 UnixMs Index::forget_deadline(DocId doc) {
+  if (deadlines_.empty()) return 0;
   const auto deadline = deadlines_.extract(doc);
   if (!deadline) return 0;
   due_.erase({deadline.mapped().due, doc});
@@ -165,7 +124,7 @@ UnixMs Index::forget_deadline(DocId doc) {
 
 bool Index::has(const store::Key& key) const {
   const DocId doc = documents_.find(key.text, key.hash);
-  return doc != kNoDoc && documents_.at(doc).fields == sources_.size();
+  return doc != kNoDoc && documents_.at(doc).fields == extractor_->definition().fields.size();
 }
 
 DocId Index::first_due(UnixMs now) const {

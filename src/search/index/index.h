@@ -26,6 +26,25 @@ struct Watch {
   std::function<void(DocId doc, const store::Entry& entry)> before_change;
 };
 
+class Index;
+
+// Update: what an index is told about one key. Updates (updates.h) makes it.
+struct Update {
+  explicit Update(Analyser& analyser) : old(analyser), present(analyser) {}
+
+  Index* index = nullptr;
+  store::Key key = {};
+  const store::Entry* entry = nullptr;
+  UnixMs now = 0;
+  Bytes before;  // is not read if the key was not indexed
+  bool is_unchanged = false;
+  std::string captured;
+  Reading old, present;  // the first as if no field had expired, and only if the key has changed
+  // These two serve only for prefetching.
+  std::vector<Contents::Forecast> edits;
+  DocId doc = kNoDoc;
+};
+
 class Index {
  public:
   // The state of an index that the scan has not completed yet.
@@ -41,25 +60,26 @@ class Index {
     std::optional<Failure> failure = {};
   };
 
-  Index(Bytes name, std::shared_ptr<const Definition> definition, const HashSecret& secret);
+  Index(Bytes name, std::shared_ptr<const Definition> definition, Extractors& extractors,
+        const HashSecret& secret);
 
   // The definition must extend the present one. All watches end.
-  void extend(std::shared_ptr<const Definition> definition);
+  void extend(std::shared_ptr<const Definition> definition, Extractors& extractors);
   const Definition& definition() const { return *definition_; }
+  const Extractor& extractor() const { return *extractor_; }
   const std::string& name() const { return name_; }
   bool has_graphs() const { return has_graphs_; }
-  bool has_type_of(const store::Entry& entry) const {
-    return entry.type() == (definition_->is_json ? values::Type::document : values::Type::hash);
-  }
 
-  // Requires: has_type_of(entry).
-  void capture(const store::Entry& entry, std::string& out) const;
-  // `before` is the capture of the key at its last update, and is not read if the key was not
-  // indexed. `entry` is null if the key has gone or is not covered.
-  void update(const store::Key& key, Bytes before, const store::Entry* entry, UnixMs now);
-  // The same for an entry that has not changed since its last update, if there was one. Returns
-  // the work that it has taken (rows/pipeline.h).
-  std::int64_t refresh(const store::Key& key, const store::Entry& entry, UnixMs now);
+  void update(Update& update);
+  // The first function fetches the object itself, and needs no lock. Each step of the second
+  // fetches one more level of what update() will read.
+  void prefetch() const;
+  static constexpr int kPrefetchSteps = 6;
+  void prefetch(Update& update, int step) const;
+  // Returns the work (rows/pipeline.h) of indexing a capture of this size.
+  static std::int64_t work_of(std::size_t bytes) {
+    return 200 + 10 * static_cast<std::int64_t>(bytes);
+  }
   // An estimate, which takes the size of tags and vectors from the previous update.
   std::int64_t work_of_removal(DocId doc) const {
     return work_of(std::max(captured_size_, 8UZ * documents_.at(doc).length));
@@ -79,7 +99,7 @@ class Index {
 
   const DocumentTable& documents() const { return documents_; }
   const Contents& contents() const { return contents_; }
-  const Source& source(std::size_t field) const { return sources_[field]; }
+  const Source& source(std::size_t field) const { return extractor_->source(field); }
   // Calls visit(field, graph) for each field that has a graph with links.
   template <class Visit>
   void for_each_graph(const Visit& visit) {
@@ -91,57 +111,48 @@ class Index {
 
   // Queries can use so many fields, counted from the first.
   std::size_t usable_fields() const {
-    return !build || build->allows_queries ? sources_.size() : build->complete_fields;
+    return !build || build->allows_queries ? definition_->fields.size() : build->complete_fields;
   }
 
   bool has_failed() const { return build && build->failure; }
 
-  // These members are kept by Indexes.
-  std::optional<Build> build;
-  std::size_t passing_bytes = 0;
+  // These members are kept by Indexes and its Scan, which reads the first without the mutex.
+  static constexpr std::size_t kNotScanned = SIZE_MAX;
+  std::atomic<std::size_t> first_scanned_field = kNotScanned;
   bool may_need_linking = false, follows_keys = true;
 
  private:
-  struct Values {
-    std::vector<Captured> fields;
-    std::string language;
-  };
   struct Deadline {
     UnixMs as_of, due;
   };
 
-  static std::int64_t work_of(std::size_t bytes) {
-    return 200 + 10 * static_cast<std::int64_t>(bytes);
-  }
-  void read(Bytes captured, UnixMs as_of, Values& values) const;
-  bool admits(const store::Entry& entry, const Values& values, UnixMs as_of);
-  void change(DocId doc, const Values* before, const Values* after);
+  bool admits(const Update& update, UnixMs as_of);
+  void change(DocId doc, Reading* before, Reading* after);
   UnixMs forget_deadline(DocId doc);
   template <class Note>
   void report(const Note& note);
 
-  const std::string name_;
-  std::shared_ptr<const Definition> definition_;
+  // The members that every update needs stand together, up to `contents_`.
   bool has_graphs_ = false;
-  std::vector<Source> sources_;  // of the fields
-  std::optional<Source> language_source_, score_source_;
-  std::optional<Expression> filter_;
-  std::vector<std::pair<Load, Source>> filter_loads_;
-
+  mutable std::atomic<bool> may_have_readers_ = false;
+  std::shared_ptr<const Extractor> extractor_;
+  std::uint64_t total_length_ = 0;
+  std::size_t captured_size_ = 0;
+  mutable std::vector<std::weak_ptr<Watch>> watches_;
+  std::map<DocId, Deadline> deadlines_;  // only of hashes whose fields expire
   DocumentTable documents_;
   Contents contents_;
-  std::uint64_t total_length_ = 0;
-  std::map<DocId, Deadline> deadlines_;  // only of hashes whose fields expire
+
+  const std::string name_;
+  std::shared_ptr<const Definition> definition_;
   std::set<std::pair<UnixMs, DocId>> due_;
   mutable std::mutex watches_mutex_;  // an update excludes all others, and needs none
-  mutable std::vector<std::weak_ptr<Watch>> watches_;
-  mutable std::atomic<bool> may_have_readers_ = false;
   Figures failures_;
 
-  // Buffers that one update leaves for the next.
-  std::string captured_;
-  std::size_t captured_size_ = 0;
-  Values before_, after_;
+ public:
+  // These are kept by Indexes too.
+  std::optional<Build> build;
+  std::size_t passing_bytes = 0;
 };
 
 }  // namespace banyan::search

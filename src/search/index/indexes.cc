@@ -2,6 +2,8 @@
 
 #include <mutex>
 
+#include "data/values/collection.h"
+
 namespace banyan::search {
 
 Indexes::Indexes(const store::Keyspace& keyspace, const store::TableSet& tables, Host host)
@@ -9,6 +11,7 @@ Indexes::Indexes(const store::Keyspace& keyspace, const store::TableSet& tables,
       tables_(tables),
       host_(std::move(host)),
       passing_(host_.passing),
+      updates_(keyspace.secret()),
       scan_(keyspace, tables, prefixes_, host_.find_room),
       pending_(keyspace.partition_count()) {}
 
@@ -23,7 +26,8 @@ Indexes::Record* Indexes::find_record(std::uint32_t table, const store::Entry& e
                                       bool captures) {
   const Bytes key = entry.key();
   bool is_covered = false;
-  prefixes_.for_each(key, [&](const Index& index) { is_covered |= index.has_type_of(entry); });
+  prefixes_.for_each(
+      key, [&](const Index& index) { is_covered |= index.extractor().has_type_of(entry); });
   if (!is_covered) return nullptr;
   const std::uint64_t hash = hash_bytes(key, keyspace_.secret());
   Pending& pending = pending_of(table);
@@ -38,16 +42,17 @@ Indexes::Record* Indexes::find_record(std::uint32_t table, const store::Entry& e
   }
   const std::size_t begin = pending.bytes.size();
   pending.bytes += key;
-  if (captures)
-    prefixes_.for_each(key, [&](const Index& index) {
-      const std::size_t at = pending.bytes.size();
-      pack_fixed(pending.bytes, at);
-      if (index.has_type_of(entry)) index.capture(entry, pending.bytes);
-      store_to(pending.bytes.data() + at, pending.bytes.size() - at - sizeof at);
-      if (!index.may_have_readers() || !index.has_type_of(entry)) return;
-      const std::shared_lock lock(mutex_);
-      index.before_change({key, hash, table}, entry);
-    });
+  prefixes_.for_each(key, [&](Index& index) {
+    const std::size_t at = pending.bytes.size();
+    pack_fixed(pending.bytes, Capture{&index, 0});
+    if (!captures || !index.extractor().has_type_of(entry)) return;
+    index.extractor().capture(entry, pending.bytes);
+    store_to(pending.bytes.data() + at,
+             Capture{&index, pending.bytes.size() - at - sizeof(Capture)});
+    if (!index.may_have_readers()) return;
+    const std::shared_lock lock(mutex_);
+    index.before_change({key, hash, table}, entry);
+  });
   pending.numbers.insert(hash, static_cast<std::uint32_t>(pending.records.size()));
   return &pending.records.emplace_back(
       Record{hash, begin, key.size(), pending.bytes.size() - begin, table});
@@ -69,10 +74,10 @@ void Indexes::before_removal(std::uint32_t table, const store::Entry& entry) {
   Pending& pending = pending_of(table);
   const std::lock_guard lock(mutex_);
   update(pending, *record, nullptr, 0);
+  apply_updates();
   count_passing();
-  const bool is_last = record == &pending.records.back();
-  record->size = record->key_size;
-  if (!is_last) return;
+  record->is_removed = true;
+  if (record != &pending.records.back()) return;
   pending.numbers.erase(record->hash, static_cast<std::uint32_t>(pending.records.size() - 1));
   pending.bytes.resize(record->begin);
   pending.records.pop_back();
@@ -83,14 +88,37 @@ void Indexes::update(const Pending& pending, const Record& record, const store::
   const store::Key key = pending.key_of(record);
   Bytes captures =
       Bytes(pending.bytes).substr(record.begin + record.key_size, record.size - record.key_size);
-  prefixes_.for_each(key.text, [&](Index& index) {
-    Bytes before;
-    if (!captures.empty()) {
-      before = captures.substr(sizeof(std::size_t), load<std::size_t>(captures.data()));
-      captures.remove_prefix(sizeof(std::size_t) + before.size());
-    }
-    index.update(key, before, entry != nullptr && index.has_type_of(*entry) ? entry : nullptr, now);
-    if (index.has_graphs()) note_graphs(index);
+  while (!captures.empty()) {
+    const auto [index, size] = load<Capture>(captures.data());
+    const Bytes before = captures.substr(sizeof(Capture), record.is_removed ? 0 : size);
+    captures.remove_prefix(sizeof(Capture) + size);
+    const bool is_covered = entry != nullptr && index->extractor().has_type_of(*entry);
+    updates_.add(*index, key, before, is_covered ? entry : nullptr, now);
+    if (updates_.is_full()) apply_updates();
+  }
+}
+
+void Indexes::update(std::span<const Listed> records, UnixMs now) {
+  std::array<const store::Entry*, kGroupSize> entries;
+  for (const auto& [pending, record] : records) {
+    (void)tables_.table(record->table).prefetch_entry(record->hash);
+    prefetch_line(pending->bytes.data(), record->begin);
+    prefetch_line(pending->bytes.data(), record->begin + record->size - 1);
+  }
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    const store::Key key = records[i].first->key_of(*records[i].second);
+    const store::Table::Slot slot = tables_.table(key.table).find(key.text, key.hash);
+    entries[i] = slot ? slot.entry() : nullptr;
+    if (slot && !entries[i]->is_string()) values::prefetch_contents(entries[i]->body());
+  }
+  for (std::size_t i = 0; i < records.size(); ++i)
+    update(*records[i].first, *records[i].second, entries[i], now);
+}
+
+void Indexes::apply_updates() {
+  updates_.apply([this](Update& update) {
+    update.index->update(update);
+    if (update.index->has_graphs()) note_graphs(*update.index);
   });
 }
 
@@ -109,23 +137,21 @@ void Indexes::settle(const store::LockSet& partitions, UnixMs now) {
 }
 
 void Indexes::settle_locked(const store::LockSet& partitions, UnixMs now) {
-  constexpr std::size_t kPrefetchedMax = 16, kBytesKept = 4096;
-  // The documents of all keys are fetched together, so that the waits for memory overlap.
-  for (int step = 0; step < 3; ++step)
-    partitions.for_each([&](unsigned partition) {
-      const std::span<const Record> records = pending_[partition].records;
-      for (const Record& record : records.first(std::min(records.size(), kPrefetchedMax)))
-        prefixes_.for_each(pending_[partition].key_of(record).text, [&](const Index& index) {
-          index.documents().prefetch(record.hash, step);
-        });
-    });
+  constexpr std::size_t kBytesKept = 4096;
+  // The keys are found in groups, so that the waits for memory overlap.
+  std::array<Listed, kGroupSize> group;
+  std::size_t size = 0;
+  partitions.for_each([&](unsigned partition) {
+    for (const Record& record : pending_[partition].records) {
+      tables_.table(record.table).prefetch_bucket(record.hash);
+      group[size++] = {&pending_[partition], &record};
+      if (size == group.size()) update(std::span(group).first(std::exchange(size, 0)), now);
+    }
+  });
+  update(std::span(group).first(size), now);
+  apply_updates();
   partitions.for_each([&](unsigned partition) {
     Pending& pending = pending_[partition];
-    for (const Record& record : pending.records) {
-      const store::Key key = pending.key_of(record);
-      const store::Table::Slot slot = tables_.table(key.table).find(key.text, key.hash);
-      update(pending, record, slot ? slot.entry() : nullptr, now);
-    }
     pending.bytes.clear();
     pending.records.clear();
     pending.numbers.clear();
@@ -147,9 +173,9 @@ bool Indexes::prepare(Index& index, UnixMs now, std::int64_t& work) {
   for (DocId doc = kNoDoc; work > 0 && (doc = index.first_due(now)) != kNoDoc;) {
     const store::Entry* const entry = entry_of(index.documents().at(doc).key());
     CHECK(entry != nullptr);
-    work -= index.refresh(keyspace_.key(entry->key()), *entry, now);
+    work -= updates_.add_unchanged(index, keyspace_.key(entry->key()), *entry, now, SIZE_MAX);
+    apply_updates();
   }
-  if (index.has_graphs()) note_graphs(index);
   return index.first_due(now) == kNoDoc;
 }
 

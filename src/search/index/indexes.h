@@ -74,10 +74,11 @@ class Indexes final : public store::ValueObserver {
   // The caller holds these partitions.
   void settle(const store::LockSet& partitions, UnixMs now);
 
-  // Returns the table in which the scan continues, or nullopt if it is complete.
-  std::optional<std::uint32_t> table_to_scan() const;
-  // Continues the scan while it is in this partition, which the caller holds.
-  void scan_partition(unsigned partition, UnixMs now, std::int64_t& work);
+  // Each worker scans in the lane of its number. The first function returns the table in which it
+  // continues, or nullopt if none is left for it. The caller of the second holds its partition.
+  std::optional<std::uint32_t> table_to_scan(unsigned lane);
+  void scan_table(unsigned lane, std::uint32_t table, UnixMs now, std::int64_t& work);
+  bool is_scanning() const;
 
   bool has_graphs() const { return with_graphs_ != 0; }
   // Appends the next job of each graph that has work. The jobs may run on any thread.
@@ -96,11 +97,17 @@ class Indexes final : public store::ValueObserver {
   std::shared_mutex& mutex() const { return mutex_; }
 
  private:
-  // The key of a record is followed by a capture for each index whose prefixes cover it.
+  // The key of a record is followed by a Capture and its bytes for each index whose prefixes cover
+  // it.
   struct Record {
     std::uint64_t hash;
     std::size_t begin, key_size, size;
     std::uint32_t table;
+    bool is_removed = false;  // the key has left the indexes, and the captures are out of date
+  };
+  struct Capture {
+    Index* index;
+    std::size_t size;
   };
   struct Pending {
     std::string bytes;
@@ -112,6 +119,9 @@ class Indexes final : public store::ValueObserver {
     }
   };
 
+  using Listed = std::pair<const Pending*, const Record*>;
+  static constexpr std::size_t kGroupSize = 32;
+
   void on_insertion(std::uint32_t table, const store::Entry& entry) override;
   void before_write(std::uint32_t table, const store::Entry& entry) override;
   void before_removal(std::uint32_t table, const store::Entry& entry) override;
@@ -119,10 +129,12 @@ class Indexes final : public store::ValueObserver {
   Record* find_record(std::uint32_t table, const store::Entry& entry, bool captures);
   Pending& pending_of(std::uint32_t table) { return pending_[table % pending_.size()]; }
   void update(const Pending& pending, const Record& record, const store::Entry* entry, UnixMs now);
+  void update(std::span<const Listed> records, UnixMs now);
   void note_graphs(Index& index);
   void count_passing();
   void settle_locked(const store::LockSet& partitions, UnixMs now);
-  void scan_locked(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on);
+  void apply_updates();
+  void note_scan();
   void begin_build(Index& index, Index::Build build);
   void end_build(Index& index);
   void enter(std::unique_ptr<Index>& place, std::unique_ptr<Index> index);
@@ -134,7 +146,9 @@ class Indexes final : public store::ValueObserver {
   store::Charge passing_;
   Catalog catalog_;
   std::map<std::string, std::unique_ptr<Index>, std::less<>> by_name_;
+  Extractors extractors_;
   Prefixes prefixes_;
+  Updates updates_;  // empty unless the mutex is held
   Scan scan_;
   std::map<Bytes, Index*> unbuilt_;  // those with a build, by name
   std::vector<Index*> linking_;      // their graphs may have work

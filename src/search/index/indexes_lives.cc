@@ -54,7 +54,7 @@ Indexes::Gone Indexes::merge(const Catalog& change, const Merging& how) {
                               : before       ? before->complete_fields
                                              : place->definition().fields.size();
       index = take_out(place);
-      index->extend(entry.definition);
+      index->extend(entry.definition, extractors_);
     } else if (place != nullptr) {
       gone.push_back(take_out(place));
     }
@@ -62,11 +62,11 @@ Indexes::Gone Indexes::merge(const Catalog& change, const Merging& how) {
       by_name_.erase(name);
       continue;
     }
-    // FT.ALTER always scans.
+    // SKIPINITIALSCAN does not apply to the fields that FT.ALTER adds.
     const bool scans = index != nullptr || !wanted->skips_scan || !how.may_skip_scan ||
                        entry.alterations != nullptr;
     if (index == nullptr) {
-      index = std::make_unique<Index>(name, entry.definition, keyspace_.secret());
+      index = std::make_unique<Index>(name, entry.definition, extractors_, keyspace_.secret());
       index->for_each_graph([&, &its_name = name](const Field& field, vectors::Graph& graph) {
         if (const auto saved = how.graphs ? how.graphs->find(its_name, field.name) : nullptr)
           graph.begin_loading(saved);
@@ -100,8 +100,8 @@ Indexes::Gone Indexes::tend_failures(UnixMs now) {
     std::unique_ptr<Index>& place = by_name_.find(name)->second;
     std::unique_ptr<Index> next = take_out(place);
     if (empties) {
-      auto empty =
-          std::make_unique<Index>(name, catalog_.find(name)->definition, keyspace_.secret());
+      auto empty = std::make_unique<Index>(name, catalog_.find(name)->definition, extractors_,
+                                           keyspace_.secret());
       gone.push_back(std::exchange(next, std::move(empty)));
     } else {
       build.failure.reset();
@@ -125,25 +125,36 @@ void Indexes::add_to(Census& census) const {
   }
 }
 
-std::optional<std::uint32_t> Indexes::table_to_scan() const {
-  const std::shared_lock lock(mutex_);
-  return scan_.table();
+std::optional<std::uint32_t> Indexes::table_to_scan(unsigned lane) {
+  const std::lock_guard lock(mutex_);
+  const std::optional<std::uint32_t> table = scan_.open(lane);
+  note_scan();
+  return table;
 }
 
-void Indexes::scan_partition(unsigned partition, UnixMs now, std::int64_t& work) {
-  const std::lock_guard lock(mutex_);
-  settle_locked(store::LockSet(partition), now);
-  scan_locked(now, work, [&] { return *scan_.table() % pending_.size() == partition; });
+bool Indexes::is_scanning() const {
+  const std::shared_lock lock(mutex_);
+  return scan_.is_running();
+}
+
+// While the caller was waiting for the partition, a query may have continued in its lane.
+void Indexes::scan_table(unsigned lane, std::uint32_t table, UnixMs now, std::int64_t& work) {
+  std::unique_lock lock(mutex_);
+  settle_locked(store::LockSet(table % keyspace_.partition_count()), now);
+  if (scan_.open(lane) == table) scan_.advance(lane, now, work, &lock);
+  note_scan();
 }
 
 void Indexes::scan_for(const Index& index, UnixMs now, std::int64_t& work) {
   const std::lock_guard lock(mutex_);
   settle_locked(unsettled(), now);
-  scan_locked(now, work, [&] { return index.build && !index.has_failed(); });
+  while (work > 0 && index.build && !index.has_failed())
+    if (const unsigned lane = scan_.busy_lane(); scan_.open(lane))
+      scan_.advance(lane, now, work, nullptr);
+  note_scan();
 }
 
-void Indexes::scan_locked(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on) {
-  scan_.advance(now, work, goes_on);
+void Indexes::note_scan() {
   for (Index* const index : scan_.take_ended()) {
     if (!index->build) unbuilt_.erase(index->name());
     if (index->has_failed()) host_.warn(Bytes(index->build->failure->error).substr(sizeof "OOM"));

@@ -3,69 +3,112 @@
 #include <fmt/core.h>
 
 #include "base/amounts.h"
+#include "base/yield_point.h"
 
 namespace banyan::search {
 
 void Scan::add(Index& index) {
   // Tables may have got keys since the pass found them empty.
-  if (keys_seen_ == 0) table_ = 0, cursor_ = 0;
+  if (keys_seen_ == 0) rewind();
   (keys_seen_ == 0 ? passing_ : waiting_).push_back(&index);
+  index.first_scanned_field = index.build->complete_fields;
 }
 
-void Scan::remove(const Index& index) {
+void Scan::remove(Index& index) {
+  index.first_scanned_field = Index::kNotScanned;
   for (std::vector<Index*>* const list : {&passing_, &waiting_, &ended_}) std::erase(*list, &index);
   if (passing_.empty()) end_pass();
+}
+
+void Scan::rewind() {
+  lanes_.clear();
+  next_table_ = 0;
 }
 
 void Scan::end_pass() {
   for (Index* const index : passing_) {
     index->build.reset();
+    index->first_scanned_field = Index::kNotScanned;
     ended_.push_back(index);
   }
   passing_ = std::exchange(waiting_, {});
-  table_ = 0;
-  cursor_ = keys_seen_ = 0;
+  rewind();
+  keys_seen_ = 0;
   taken_ = left_ = 0;
 }
 
+unsigned Scan::busy_lane() const {
+  const auto busy = std::ranges::find_if(lanes_, [](const auto& its) { return its && its->table; });
+  return busy == lanes_.end() ? 0 : static_cast<unsigned>(busy - lanes_.begin());
+}
+
 // A table that gets its first key behind the scan needs no visit, because the key is reported.
-void Scan::visit_bucket(UnixMs now, std::int64_t& work) {
-  constexpr std::int64_t kWorkOfVisit = 10;
-  work -= kWorkOfVisit;
-  cursor_ = tables_.table(table_).scan(cursor_, [&](const store::Entry& entry) {
-    ++keys_seen_;
-    work -= kWorkOfVisit;
-    prefixes_.for_each(entry.key(), [&](Index& index) {
-      --work;
-      if (!index.build || index.has_failed() || !index.has_type_of(entry)) return;
-      const store::Key key{entry.key(), hash_bytes(entry.key(), keyspace_.secret()), table_};
-      if (!index.has(key)) work -= index.refresh(key, entry, now);
-    });
-  });
-  if (cursor_ == 0) table_ = tables_.next_used(table_ + 1);
-}
-
-void Scan::advance(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on) {
-  while (work > 0 && !passing_.empty() && goes_on()) {
-    const Room before = find_room_();
-    do visit_bucket(now, work);
-    while (table_ != tables_.table_count() && work > 0 && goes_on());
-    pay(before, find_room_());
-    if (table_ == tables_.table_count() || passing_.empty()) end_pass();
+std::optional<std::uint32_t> Scan::open(unsigned number) {
+  while (is_running()) {
+    lanes_.resize(std::max<std::size_t>(lanes_.size(), number + 1));
+    std::shared_ptr<Lane>& lane = lanes_[number];
+    if (lane == nullptr) lane = std::make_shared<Lane>(keyspace_.secret());
+    if (lane->table) return lane->table;
+    next_table_ = tables_.next_used(next_table_);
+    if (next_table_ != tables_.table_count()) return lane->table = next_table_++;
+    if (const auto& other = lanes_[busy_lane()]; other && other->table) break;
+    end_pass();
   }
+  return std::nullopt;
 }
 
-void Scan::pay(const Room& before, const Room& after) {
-  const std::int64_t bytes = std::max<std::int64_t>(after.thread_bytes - before.thread_bytes, 0);
+void Scan::advance(unsigned number, UnixMs now, std::int64_t& work,
+                   std::unique_lock<std::shared_mutex>* lock) {
+  constexpr std::int64_t kWorkOfVisit = 10;
+  const std::shared_ptr<Lane> lane = lanes_[number];
+  const std::uint32_t table = *lane->table;
+  const Room before = find_room_();
   // The room does not show the excess, which the server does not count.
   const std::int64_t free = std::max(before.bytes, 0L) - excess_of_pass();
   left_ = taken_ == 0 ? free : std::max(left_, free);
+
+  const auto enter = [&] {
+    if (lock != nullptr) yield_point(), lock->lock();
+    lane->updates.apply([](Update& update) {
+      Index& index = *update.index;
+      if (index.first_scanned_field != Index::kNotScanned && !index.has(update.key))
+        index.update(update);
+    });
+  };
+  std::uint64_t keys = 0;
+  const auto visit = [&](const store::Entry& entry) {
+    ++keys;
+    work -= kWorkOfVisit;
+    prefixes_.for_each(entry.key(), [&](Index& index) {
+      --work;
+      const std::size_t first = index.first_scanned_field;
+      if (first == Index::kNotScanned || !index.extractor().has_type_of(entry)) return;
+      const store::Key key{entry.key(), hash_bytes(entry.key(), keyspace_.secret()), table};
+      work -= lane->updates.add_unchanged(index, key, entry, now, first);
+      if (!lane->updates.is_full()) return;
+      enter();
+      if (lock != nullptr) lock->unlock();
+    });
+  };
+  if (lock != nullptr) lock->unlock();
+  do {
+    work -= kWorkOfVisit;
+    lane->cursor = tables_.table(table).scan(lane->cursor, visit);
+  } while (lane->cursor != 0 && work > 0);
+  enter();
+  if (number >= lanes_.size() || lanes_[number] != lane) return;
+
+  if (lane->cursor == 0) lane->table.reset();
+  keys_seen_ += keys;
+  const std::int64_t bytes = std::max(find_room_().thread_bytes - before.thread_bytes, 0L);
   left_ -= bytes;
   taken_ += bytes;
-  if (left_ < -after.allowance) fail_largest();
+  if (left_ < -before.allowance) fail_largest();
+  if (passing_.empty()) end_pass();
 }
 
-// Each further attempt needs more room than the previous one has had.
+// The index asks for more room than this pass has taken, so that it is not built again and again
+// with the same result.
 void Scan::fail_largest() {
   const auto bytes_of = [](const Index* index) { return index->figures().memory_bytes(); };
   const auto largest = std::ranges::max_element(passing_, {}, bytes_of);
@@ -73,6 +116,7 @@ void Scan::fail_largest() {
   const auto bytes = static_cast<std::int64_t>(bytes_of(&index));
   const std::int64_t wanted = std::max(bytes, taken_) * 5 / 4 + (1 << 20);
   index.build->allows_queries = false;
+  index.first_scanned_field = Index::kNotScanned;
   index.build->failure = {
       fmt::format("OOM The index '{}' does not fit into the memory of this server, which has "
                   "indexed {:.0f} % of the keys. It tries again when {} are free",

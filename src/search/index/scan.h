@@ -1,15 +1,22 @@
 // Scan: builds the indexes of one database from the keys that existed before them.
 //
-// Vocabulary   A *pass* visits all keys once, for all indexes that were waiting when it began. The
-//              *room* is the memory that the server can still give to data and indexes.
+// Vocabulary   A *pass* visits all keys once, for all indexes that were waiting when it began. Each
+//              worker has a *lane*, in which it visits one table after another. The *room* is the
+//              memory that the server can still give to data and indexes.
+// How it works The workers read and analyse their keys at the same time, and take turns at entering
+//              them into the indexes (updates.h).
 // Invariants   A pass takes at most the room that it found, or that has become free since, and a
 //              small allowance. It therefore causes no eviction that the writes would not cause.
-// Threads      As for Indexes (indexes.h), whose mutex the caller holds.
+// Threads      As for Indexes (indexes.h), whose mutex the caller holds. Whoever holds the
+//              partition of a lane's table may advance that lane.
 // Failure      If the room does not suffice, the largest index of the pass fails, and the others go
 //              on.
 #pragma once
 
+#include <shared_mutex>
+
 #include "search/index/prefixes.h"
+#include "search/index/updates.h"
 
 namespace banyan::search {
 
@@ -30,15 +37,18 @@ class Scan {
 
   // Requires: the index has a build, and is not there yet.
   void add(Index& index);
-  void remove(const Index& index);
+  void remove(Index& index);
 
-  // Returns the table in which the scan continues, or nullopt if it has nothing to do.
-  std::optional<std::uint32_t> table() const {
-    return passing_.empty() ? std::nullopt : std::optional(table_);
-  }
-  // Spends some of `work`, as long as `goes_on` returns true. The caller holds the partition of
-  // table() whenever it does.
-  void advance(UnixMs now, std::int64_t& work, const std::function<bool()>& goes_on);
+  bool is_running() const { return !passing_.empty(); }
+  // Returns the table of this lane, and gives it the next one if it has none. The result is nullopt
+  // if no table is left. If the other lanes have none either, the pass ends.
+  std::optional<std::uint32_t> open(unsigned lane);
+  // Returns a lane that has a table, or else 0.
+  unsigned busy_lane() const;
+  // Spends some of `work` on the table that open() has just returned. If `lock` is not null, it is
+  // released while keys are read.
+  void advance(unsigned lane, UnixMs now, std::int64_t& work,
+               std::unique_lock<std::shared_mutex>* lock);
   double share_of(const Index& index) const;
   // The memory that the present pass has taken beyond its room, or may take in its next slice, and
   // that of the indexes which have failed and have not been emptied yet.
@@ -50,13 +60,19 @@ class Scan {
   std::vector<Index*> take_ended() { return std::exchange(ended_, {}); }
 
  private:
-  void visit_bucket(UnixMs now, std::int64_t& work);
+  struct Lane {
+    explicit Lane(const HashSecret& secret) : updates(secret) {}
+    std::optional<std::uint32_t> table;
+    std::uint64_t cursor = 0;
+    Updates updates;
+  };
+
   std::int64_t excess_of_pass() const {
     constexpr std::int64_t kBytesOfSlice = 512L << 10;
     return taken_ == 0 ? 0 : std::max(kBytesOfSlice - left_, 0L);
   }
+  void rewind();
   void end_pass();
-  void pay(const Room& before, const Room& after);
   void fail_largest();
 
   const store::Keyspace& keyspace_;
@@ -64,8 +80,10 @@ class Scan {
   const Prefixes& prefixes_;
   const std::function<Room()> find_room_;
   std::vector<Index*> passing_, waiting_, ended_;
-  std::uint32_t table_ = 0;
-  std::uint64_t cursor_ = 0, keys_seen_ = 0;
+  // A pass may end while another worker is reading, which then still has its lane.
+  std::vector<std::shared_ptr<Lane>> lanes_;
+  std::uint32_t next_table_ = 0;
+  std::uint64_t keys_seen_ = 0;
   std::int64_t taken_ = 0, left_ = 0, failed_bytes_ = 0;
 };
 

@@ -197,10 +197,11 @@ void capture(const Source& source, const Field& field, const store::Entry& entry
   store_to(out.data() + begin, head);
 }
 
-Captured read_captured(Unpacker& in, UnixMs as_of) {
-  const auto head = in.fixed<CaptureHead>();
-  const Bytes values = in.rest().substr(0, head.size);
-  in = Unpacker(in.rest().substr(values.size()));
+Captured take_captured(Bytes& in, UnixMs as_of) {
+  CHECK(in.size() >= sizeof(CaptureHead));
+  const auto head = load<CaptureHead>(in.data());
+  const Bytes values = in.substr(sizeof head, head.size);
+  in.remove_prefix(sizeof head + values.size());
   if (head.expiry != kNoExpiry && head.expiry < as_of) return {};
   if (head.is_invalid != 0) return {Captured::State::invalid};
   return {values.empty() ? Captured::State::missing : Captured::State::present, values};

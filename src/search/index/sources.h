@@ -36,7 +36,9 @@ struct Captured {
   // Doubles for NUMERIC and GEO, vectors in a row for VECTOR, and packed texts for the other types.
   // A place is its geohash.
   Bytes values = {};
-  bool operator==(const Captured&) const = default;
+  bool operator==(const Captured& other) const {
+    return state == other.state && same_bytes(values, other.values);
+  }
 };
 
 // Returns the vectors of a key that is indexed with them. The result may lie in `room`.
@@ -44,8 +46,8 @@ Bytes read_vectors(const Source& source, const vectors::Space& space, const stor
                    std::string& room);
 
 void capture(const Source& source, const Field& field, const store::Entry& entry, std::string& out);
-// Reads what capture() has written. A field that had expired before `as_of` is missing.
-Captured read_captured(Unpacker& in, UnixMs as_of);
+// Removes from `in` what capture() has written. A field that had expired before `as_of` is missing.
+Captured take_captured(Bytes& in, UnixMs as_of);
 
 // Returns when the next field of a hash expires after `as_of`, which may be never. The result is
 // nullopt if all its fields have expired.

@@ -1,11 +1,12 @@
 // Stemmers: reduces words to their stems with Snowball, and keeps a stemmer for each language that
-// has been used.
+// has been used. One that is used much remembers the stems of recent short words.
 //
 // Threads   None.
 #pragma once
 
-#include <map>
+#include <array>
 #include <memory>
+#include <vector>
 
 #include "base/bytes.h"
 
@@ -23,7 +24,20 @@ class Stemmers {
   struct Delete {
     void operator()(sb_stemmer* stemmer) const;
   };
-  std::map<std::string, std::unique_ptr<sb_stemmer, Delete>, std::less<>> by_language_;
+  // Each text is padded with zeros, and has its size in the last byte.
+  struct Known {
+    std::array<char, 16> word = {}, stem = {};
+  };
+  struct OfLanguage {
+    std::string name;
+    std::unique_ptr<sb_stemmer, Delete> stemmer = {};
+    std::size_t uses = 0;
+    std::vector<Known> known = {};
+  };
+
+  static Bytes compute(OfLanguage& language, Bytes word);
+
+  std::vector<OfLanguage> languages_;
 };
 
 }  // namespace banyan::search

@@ -132,12 +132,14 @@ TEST(SearchLimits, the_prefixes_find_exactly_the_indexes_that_cover_a_key) {
       return text;
     };
     Prefixes prefixes;
+    Extractors extractors;
     std::vector<std::unique_ptr<Index>> all(12);
     for (int round = 0; round < 300; ++round) {
       std::unique_ptr<Index>& index = all[rng.below(all.size())];
       if (index != nullptr) prefixes.remove(*index);
       index = std::make_unique<Index>(
-          "", std::make_shared<Definition>(false, Words{any_text(), any_text()}), HashSecret());
+          "", std::make_shared<Definition>(false, Words{any_text(), any_text()}), extractors,
+          HashSecret());
       prefixes.add(*index);
       const std::string key = any_text();
       std::multiset<const Index*> found, expected;

@@ -26,22 +26,8 @@ const Postings* Dictionary::find(Bytes text) const {
   return term == nullptr ? nullptr : &term->postings;
 }
 
-void Dictionary::prefetch(std::span<const std::uint64_t> hashes) const {
-  CHECK(hashes.size() <= kPrefetchedMax);
-  for (const std::uint64_t hash : hashes) slots_.of(hash).prefetch(hash);
-  std::array<const Term*, kPrefetchedMax> terms{};
-  std::size_t count = 0;
-  for (const std::uint64_t hash : hashes)
-    if (const auto term = slots_.of(hash).find(hash, [](const Term*) { return true; })) {
-      prefetch_line(terms[count++] = *term);
-      prefetch_line(*term + 1);
-    }
-  for (int step = 0; step < 3; ++step)
-    for (const Term* const term : std::span(terms).first(count)) term->postings.prefetch_end(step);
-}
-
-bool Dictionary::add(Bytes text, DocId doc, const Run& run) {
-  const std::uint64_t hash = hash_bytes(text, secret_);
+bool Dictionary::add(Hashed hashed, DocId doc, const Run& run) {
+  const auto [text, hash] = hashed;
   Term* term = find_term(text, hash);
   const bool is_new = term == nullptr;
   if (is_new) {
@@ -58,8 +44,8 @@ bool Dictionary::add(Bytes text, DocId doc, const Run& run) {
   return is_new;
 }
 
-void Dictionary::remove(Bytes text, DocId doc, std::uint32_t field) {
-  const std::uint64_t hash = hash_bytes(text, secret_);
+void Dictionary::remove(Hashed hashed, DocId doc, std::uint32_t field) {
+  const auto [text, hash] = hashed;
   Term* const term = find_term(text, hash);
   CHECK(term != nullptr);
   bytes_ += term->postings.erase(doc, field);

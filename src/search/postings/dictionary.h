@@ -12,6 +12,8 @@
 namespace banyan::search {
 
 class Dictionary {
+  struct Term;
+
  public:
   // Only an ordered dictionary can be searched by patterns.
   struct Options {
@@ -22,13 +24,36 @@ class Dictionary {
   Dictionary(const Dictionary&) = delete;
   Dictionary& operator=(const Dictionary&) = delete;
 
+  struct Hashed {
+    Bytes text;
+    std::uint64_t hash;  // with the secret of the dictionary
+  };
   // Returns true if the term is new.
-  bool add(Bytes text, DocId doc, const Run& run = {});
-  void remove(Bytes text, DocId doc, std::uint32_t field = 0);
+  bool add(Hashed term, DocId doc, const Run& run = {});
+  void remove(Hashed term, DocId doc, std::uint32_t field = 0);
 
-  // Fetches what add() will read for the terms with these hashes, so that the waits overlap.
-  static constexpr std::size_t kPrefetchedMax = 32;
-  void prefetch(std::span<const std::uint64_t> hashes) const;
+  // Probe: remembers what the steps of prefetch() have found. No change may come between them.
+  class Probe {
+   public:
+    explicit Probe(std::uint64_t hash) : hash_(hash) {}
+    std::uint64_t hash() const { return hash_; }
+
+   private:
+    friend class Dictionary;
+    std::uint64_t hash_;
+    const Term* term_ = nullptr;
+  };
+  // The first function fetches the object itself. Each step of the second fetches one more level of
+  // what add() or remove() will read.
+  void prefetch() const { prefetch_line(this), prefetch_line(this, 64), prefetch_line(this + 1); }
+  void prefetch(Probe& probe, DocId doc, int step) const {
+    if (step == 0) return slots_.of(probe.hash_).prefetch(probe.hash_);
+    if (step > 1) return probe.term_ ? probe.term_->postings.prefetch(doc, step - 2) : void();
+    probe.term_ = slots_.of(probe.hash_)
+                      .find(probe.hash_, [](const Term*) { return true; })
+                      .value_or(nullptr);
+    prefetch_line(probe.term_), prefetch_line(probe.term_, sizeof(Term));
+  }
 
   // Returns null if no document has the term.
   const Postings* find(Bytes text) const;

@@ -9,6 +9,7 @@
 #include <map>
 #include <span>
 
+#include "base/bytes.h"
 #include "search/postings/ordered_set.h"
 #include "search/postings/window.h"
 
@@ -16,9 +17,12 @@ namespace banyan::search {
 
 class Numbers {
  public:
-  // Requires: the document has no values, and `values` is not empty.
-  void add(DocId doc, std::span<const double> values);
+  // `values` are doubles in a row. Requires: there is at least one, and the document has none yet.
+  void add(DocId doc, Bytes values);
   void remove(DocId doc);
+  // Each step fetches one more level of what adding or removing these values will read.
+  // `place` is kept from one step to the next.
+  void prefetch(DocId doc, Bytes values, int step, const void*& place) const;
   void clear_window(DocId number) { first_.clear_window(number); }
 
   // Returns NaN if the document has no value.

@@ -49,6 +49,18 @@ class OrderedSet {
   bool visit_from(const IsBefore& is_before, const Visit& visit) const {
     return root_ == nullptr || visit_below(root_, height_, is_before, visit);
   }
+  // Each step fetches one more node on the way to the key, and step 3 at the latest its leaf.
+  // `place` keeps the last one. The set must not change between the steps.
+  void prefetch(const Key& key, unsigned step, const void*& place) const {
+    constexpr unsigned kLastStep = 3;
+    if (root_ == nullptr || step > std::min(height_, kLastStep)) return;
+    const auto* node = step == 0 ? root_ : static_cast<const Node*>(place);
+    const unsigned height = std::min(height_, kLastStep) - step;
+    for (unsigned levels = step > 0 ? 1 : height_ - height; levels > 0; --levels)
+      node = static_cast<const Inner*>(node)->children[std::max(rank(node, key), 1U) - 1];
+    if (height < 2) fetch(node, height);  // the higher levels are used often
+    place = node;
+  }
   std::size_t memory_bytes() const { return bytes_; }
 
  private:
@@ -75,10 +87,13 @@ class OrderedSet {
     release(node, height);
   }
 
+  static void fetch(const Node* node, unsigned height) {
+    for (std::size_t at = 0; at < sizeof(Node) + 63; at += 64) prefetch_line(node, at);
+    for (std::size_t at = sizeof(Node) + 63; height > 0 && at < sizeof(Inner) + 63; at += 64)
+      prefetch_line(node, at);
+  }
   // Counts the keys up to and including `key`. The search has no branch that depends on the keys.
   static unsigned rank(const Node* node, const Key& key) {
-    for (std::size_t at = 0; at < sizeof(Node); at += 64)
-      prefetch_line(reinterpret_cast<const char*>(node) + at);
     if (node->count == 0) return 0;
     const Key* first = node->keys;
     for (unsigned left = node->count; left > 1; left -= left / 2)

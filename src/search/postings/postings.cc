@@ -9,7 +9,7 @@ namespace banyan::search {
 namespace {
 
 // The sizes that the allocator has, so that a block moves only when it must.
-std::size_t capacity_of_block(std::size_t size) {
+[[gnu::always_inline]] inline std::size_t capacity_of_block(std::size_t size) {
   const std::size_t step = std::max<std::size_t>(16, std::bit_floor(size) / 4);
   return size <= 8 ? 0 : (size + step - 1) & ~(step - 1);
 }
@@ -18,11 +18,21 @@ std::ptrdiff_t growth(std::size_t before, std::size_t after) {
   return static_cast<std::ptrdiff_t>(after) - static_cast<std::ptrdiff_t>(before);
 }
 
-std::string packed_distance(DocId distance) {
-  std::string out;
-  pack_number(out, distance);
-  return out;
-}
+// A few numbers as in base/packing.h.
+class Packed {
+ public:
+  Packed() = default;
+  explicit Packed(std::uint32_t number) { add(number); }
+  void add(std::uint32_t number) {
+    for (; number >= 128; number >>= 7) bytes_[size_++] = static_cast<char>(number | 128);
+    bytes_[size_++] = static_cast<char>(number);
+  }
+  Bytes bytes() const { return {bytes_, size_}; }
+
+ private:
+  char bytes_[15] = {};
+  std::uint8_t size_ = 0;
+};
 
 }  // namespace
 
@@ -39,8 +49,11 @@ Postings::Block::~Block() {
 
 std::size_t Postings::Block::memory_bytes() const { return capacity_of_block(size_); }
 
-void Postings::Block::splice(std::size_t offset, std::size_t count, Bytes head, Bytes tail) {
-  const std::size_t added = head.size() + tail.size(), size = size_ - count + added;
+void Postings::Block::splice(std::size_t offset, std::size_t count,
+                             std::initializer_list<Bytes> pieces) {
+  std::size_t added = 0;
+  for (const Bytes piece : pieces) added += piece.size();
+  const std::size_t size = size_ - count + added, rest = size_ - offset - count;
   CHECK(offset + count <= size_ && size <= UINT32_MAX);
   char* const from = const_cast<char*>(begin());
   char* to = from;
@@ -50,8 +63,9 @@ void Postings::Block::splice(std::size_t offset, std::size_t count, Bytes head, 
     CHECK(to != nullptr);
     std::memcpy(to, from, offset);
   }
-  std::memmove(to + offset + added, from + offset + count, size_ - offset - count);
-  std::ranges::copy(tail, std::ranges::copy(head, to + offset).out);
+  if (rest != 0) std::memmove(to + offset + added, from + offset + count, rest);
+  for (const Bytes piece : pieces)
+    for (const char byte : piece) to[offset++] = byte;  // most pieces have one or two bytes
   if (moves && from != bytes_) std::free(from);
   if (to != bytes_) store_to(bytes_, to);
   size_ = static_cast<std::uint32_t>(size);
@@ -77,11 +91,13 @@ std::size_t Postings::block_for(DocId doc) const {
   return static_cast<std::size_t>(first - many_->data());
 }
 
-void Postings::prefetch_end(int step) const {
+void Postings::prefetch(DocId doc, int step) const {
   if (many_ == nullptr) return step == 0 ? prefetch_line(one_.end()) : void();
-  prefetch_line(step == 0   ? static_cast<const void*>(many_.get())
-                : step == 1 ? static_cast<const void*>(&many_->back())
-                            : many_->back().end());
+  if (step == 0) return prefetch_line(many_.get());
+  if (step == 1) return prefetch_line(&many_->back());
+  const Block& its = (*many_)[block_for(doc)];
+  if (doc <= its.last) prefetch_line(its.begin());
+  prefetch_line(its.end());
 }
 
 Postings::Block& Postings::add_block(std::size_t number) {
@@ -114,16 +130,16 @@ std::ptrdiff_t Postings::insert(DocId doc, const Run& run) {
     }
     after = at;
   }
-  std::string head = packed_distance(doc - previous);
+  Packed head(doc - previous);
   if (has_positions_) {
     CHECK(run.positions.size() < UINT32_MAX / 8);
-    pack_number(head, run.positions.size() * 8 + std::min(run.field, 7U));
-    if (run.field >= 7) pack_number(head, run.field);
-    head += run.positions;
+    head.add(static_cast<std::uint32_t>(run.positions.size()) * 8 + std::min(run.field, 7U));
+    if (run.field >= 7) head.add(run.field);
   }
   const std::size_t block_before = into.memory_bytes();
   into.splice(static_cast<std::size_t>(at - into.begin()), static_cast<std::size_t>(after - at),
-              head, after == at ? "" : packed_distance(next - doc));
+              {head.bytes(), has_positions_ ? run.positions : "",
+               (after == at ? Packed() : Packed(next - doc)).bytes()});
   into.last = std::max(into.last, doc);
   documents_ += is_new ? 1 : 0;
   std::ptrdiff_t grown = growth(block_before, into.memory_bytes());
@@ -147,7 +163,7 @@ std::ptrdiff_t Postings::split(std::size_t number) {
     }
     const std::size_t before = whole.memory_bytes();
     Block second;
-    second.splice(0, 0, packed_distance(doc + distance), {rest, whole.end()});
+    second.splice(0, 0, {Packed(doc + distance).bytes(), Bytes(rest, whole.end())});
     second.last = std::exchange(block(number).last, doc);
     block(number).splice(offset, whole.size() - offset, {});
     const std::size_t after = whole.memory_bytes() + second.memory_bytes();
@@ -174,7 +190,7 @@ std::ptrdiff_t Postings::erase(DocId doc, std::uint32_t field) {
   const DocId next = is_last ? kNoDoc : doc + take_packed_number(at);
   documents_ -= next != doc && (previous != doc || begin == from.begin()) ? 1 : 0;
   from.splice(static_cast<std::size_t>(begin - from.begin()), static_cast<std::size_t>(at - begin),
-              is_last ? "" : packed_distance(next - previous));
+              {(is_last ? Packed() : Packed(next - previous)).bytes()});
   if (is_last) from.last = previous;
   const std::size_t after = from.memory_bytes();
   if (from.size() == 0 && many_ != nullptr) {

@@ -37,8 +37,8 @@ class Postings {
     const char* begin() const { return size_ <= sizeof bytes_ ? bytes_ : load<char*>(bytes_); }
     const char* end() const { return begin() + size_; }
     std::uint32_t size() const { return size_; }
-    // Replaces `count` bytes at `offset` by `head` and `tail`.
-    void splice(std::size_t offset, std::size_t count, Bytes head, Bytes tail = {});
+    // Replaces `count` bytes at `offset` by the pieces.
+    void splice(std::size_t offset, std::size_t count, std::initializer_list<Bytes> pieces);
     std::size_t memory_bytes() const;
 
     DocId last = 0;
@@ -57,8 +57,8 @@ class Postings {
   // for this document and field, and the second that it has one.
   std::ptrdiff_t insert(DocId doc, const Run& run);
   std::ptrdiff_t erase(DocId doc, std::uint32_t field);
-  // Fetches one more level of what appending a run will read, for a `step` from 0 to 2.
-  void prefetch_end(int step) const;
+  // Each step fetches one more level of what insert() or erase() will read.
+  void prefetch(DocId doc, int step) const;
 
   class Reader {
    public:

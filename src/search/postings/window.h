@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/touch.h"
+
 namespace banyan::search {
 
 using DocId = std::uint32_t;
@@ -26,6 +28,7 @@ class Window {
     words_[offset / 64] |= bit(offset);
     used_ |= bit(offset / 64);
   }
+  void prefetch(DocId offset) const { prefetch_line(&used_), prefetch_line(&words_[offset / 64]); }
   void remove(DocId offset) { keep(offset / 64, ~bit(offset)); }
 
   // These two functions return the first offset from `offset` on that is a member, or that is not
@@ -125,6 +128,13 @@ class DocumentValues {
       pages_[page].resize(std::bit_ceil(offset + 1), absent_);
     }
     pages_[page][offset] = value;
+  }
+  // The first step fetches the list of pages, and the second the value.
+  void prefetch(DocId doc, int step) const {
+    const DocId page = doc / kWindowSize;
+    if (page >= pages_.size()) return;
+    step == 0 ? prefetch_line(&pages_[page])
+              : prefetch_line(pages_[page].data(), doc % kWindowSize * sizeof(T));
   }
   // Frees the page of a window that has no documents.
   void clear_window(DocId number) {

@@ -49,7 +49,8 @@ class Accumulator {
   // Most reducers need only a few numbers, so this part is allocated by those that need it.
   struct Collected {
     std::set<std::string> seen;
-    // Two heaps, of the numbers up to the quantile and of the negated other ones.
+    // `lower` is a heap of the numbers up to the quantile. `higher` is a heap of the others, which
+    // are negated so that the smallest is at the top.
     std::vector<double> lower, higher;
     Value result, key;
   };

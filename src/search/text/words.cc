@@ -36,6 +36,13 @@ std::string map_characters(Bytes text, utf8proc_int32_t (*map)(utf8proc_int32_t)
   return out;
 }
 
+std::size_t place_in_sketch(Bytes word) {
+  const auto byte = [](char c) { return std::size_t{static_cast<unsigned char>(c)}; };
+  return word.empty()
+             ? 0
+             : (byte(word.front()) * 37 + byte(word.back()) * 11 + word.size() * 301) % 1024;
+}
+
 }  // namespace
 
 void fold_case(std::string& text) {
@@ -95,14 +102,14 @@ StopWords StopWords::english() {
 StopWords::StopWords(const std::vector<std::string>& words) {
   for (const std::string& word : words) {
     words_.push_back(folded(word));
-    longest_ = std::max(longest_, words_.back().size());
+    sketch_.set(place_in_sketch(words_.back()));
   }
   std::ranges::sort(words_);
   words_.erase(std::unique(words_.begin(), words_.end()), words_.end());
 }
 
 bool StopWords::contains(Bytes folded_word) const {
-  return folded_word.size() <= longest_ &&
+  return sketch_[place_in_sketch(folded_word)] &&
          std::binary_search(words_.begin(), words_.end(), folded_word, std::less<>());
 }
 

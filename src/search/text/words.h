@@ -6,6 +6,8 @@
 // Threads      None; pure functions and values.
 #pragma once
 
+#include <algorithm>
+#include <bitset>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,11 @@ constexpr bool is_word_byte(char c) {
 }
 
 void fold_case(std::string& text);
+// Returns true only for text that folding would not change.
+inline bool is_folded_ascii(Bytes text) {
+  return std::ranges::all_of(
+      text, [](char c) { return static_cast<unsigned char>(c) < 128 && to_lower(c) == c; });
+}
 std::string folded(Bytes text);
 std::string in_upper_case(Bytes text);
 // Removes each backslash that stands before a character which would end a word.
@@ -38,7 +45,7 @@ class StopWords {
 
  private:
   std::vector<std::string> words_;  // sorted
-  std::size_t longest_ = 0;
+  std::bitset<1024> sketch_;        // rules out most other words
 };
 
 std::size_t count_characters(Bytes text);
