@@ -103,7 +103,7 @@ banyan_folder(node index dispatch keys replication quorum_mode active migration 
   BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server"
   "search search/commands")
 target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto zstd)
-banyan_folder(changes client replication migration persist json resp base BATCHES ". sources")
+banyan_folder(changes search client replication migration persist json resp base BATCHES ". sources")
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)
 banyan_folder(operations client resp base)

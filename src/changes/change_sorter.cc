@@ -5,15 +5,18 @@
 #include "base/number.h"
 #include "changes/client_forms.h"
 #include "protocols/quorum/lineage.h"
+#include "resp/index_writes.h"
 #include "topology/slot_map.h"
 
 namespace banyan::changes {
 
-ChangeSorter::Loss ChangeSorter::take(const Change& change, bool was_sent) {
+ChangeSorter::Loss ChangeSorter::take(const Change& change, bool was_sent, bool is_echo) {
   passed_.clear();
   narrowed_.clear();
   Loss loss;
   for (const Command& command : change.commands) {
+    // An index that is created and then dropped would go to and fro for ever.
+    if (is_echo && !resp::index_command_of(command.words).empty()) continue;
     use_.analyse(command);
     if (use_.changed.empty()) {
       const Loss more = take_keyless(command, was_sent);

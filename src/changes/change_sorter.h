@@ -37,8 +37,8 @@ class ChangeSorter {
         compares_changes_(settings.compares_changes) {}
 
   // `was_sent` means that the target already has the change, but its effect there has not been
-  // checked.
-  Loss take(const Change& change, bool was_sent);
+  // checked. `is_echo` means that another relay has brought it from the target.
+  Loss take(const Change& change, bool was_sent, bool is_echo = false);
   // RedisJSON and valkey-json log the client's command, which can have another effect on another
   // product. Unless this replication id is Banyan's, each changed document therefore becomes
   // unsure.

@@ -383,7 +383,7 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
   block_bytes_ += static_cast<std::int64_t>(size);
   const std::array<Bytes, 2> merge{"FT._MERGE", words.size() == 2 ? words[1] : Bytes()};
   if (resp::is_index_note(words) || is("FT._MERGE"))
-    words = settings_.keeps_everything ? std::span<const Bytes>(merge) : words.first(0);
+    words = settings_.wants_indexes ? std::span<const Bytes>(merge) : words.first(0);
   if (is("SELECT") && words.size() == 2) {
     database_ = parse_int(words[1]).value_or(0);
   } else if (is("MULTI")) {

@@ -36,8 +36,8 @@ class ChangeSink {
   // Whether the sink wants only the value of this key, if it is large, and not its payload.
   virtual bool wants_only_value(Bytes /*key*/) const { return false; }
   virtual void on_function(Bytes code) = 0;
-  // Called for each definition of a search index in the snapshot.
-  virtual void on_indexes() {}
+  // Called for each command by which the snapshot defines search indexes.
+  virtual void on_indexes(const Command& /*command*/) {}
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
   // Called when data have arrived or the connection has ended.
@@ -56,6 +56,7 @@ class Follower final : private StreamHandler, private persist::RdbSink {
     // Set if the sink needs the exact state of this server. It then also receives the commands that
     // delete the keys of slots, and a snapshot may contain the data of modules.
     bool keeps_everything = false;
+    bool wants_indexes = keeps_everything;  // Banyan's notes about them arrive as FT._MERGE
   };
   // `from` is the position at which an earlier run ended.
   Follower(Loop& loop, ChangeSink& sink, Settings settings, std::optional<StreamPosition> from);
@@ -112,8 +113,8 @@ class Follower final : private StreamHandler, private persist::RdbSink {
                                        : std::nullopt;
   }
   Result<> on_function(Bytes code) override;
-  Result<> on_indexes(std::uint64_t, std::span<const Bytes>) override {
-    sink_.on_indexes();
+  Result<> on_indexes(std::uint64_t database, std::span<const Bytes> words) override {
+    sink_.on_indexes({static_cast<std::int64_t>(database), words});
     return {};
   }
   Result<> on_module(Bytes name) override {

@@ -66,6 +66,8 @@ class Output {
   virtual void add_key(Bytes shard, std::int64_t database, const persist::RdbKey& key,
                        int version) = 0;
   virtual void add_function(Bytes code) = 0;
+  // Only an output to a server gets the commands by which a snapshot defines search indexes.
+  virtual void add_indexes(const Command& /*command*/) {}
   virtual void end_snapshot(Bytes shard, const StreamPosition& at) = 0;
   virtual void add(Bytes shard, const Change& change) = 0;
   // Sets the key to `held` at this point of the stream. `offset` is given if the value represents a

@@ -11,6 +11,7 @@
 #include "data/persist/dump.h"
 #include "data/persist/value_commands.h"
 #include "data/values/hash_value.h"
+#include "resp/index_writes.h"
 #include "resp/request_parser.h"
 #include "resp/request_writer.h"
 
@@ -18,6 +19,18 @@ namespace banyan::changes {
 namespace {
 
 using resp::Value;
+
+constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2};
+
+// The target has the index, the field or the alias already, or has already lost it.
+bool had_nothing_to_define(std::span<const Bytes> words, const Value& error) {
+  constexpr Bytes kPhrases[] = {"already exists", "duplicate field", "unknown index",
+                                "no such index",  "index not found", "does not exist"};
+  std::string text = error.text;
+  std::ranges::transform(text, text.begin(), to_lower);
+  return !resp::index_command_of(words).empty() &&
+         std::ranges::any_of(kPhrases, [&](Bytes phrase) { return text.contains(phrase); });
+}
 
 // Returns the key of a RESTORE whose payload may be too new for the target to read. Primaries
 // replicate its expiry as an absolute time.
@@ -101,7 +114,7 @@ void RedisBatch::mark_own(std::uint32_t begin) {
   own_.back().second = commands_.count;
 }
 
-void RedisBatch::add_own(std::int64_t database, std::initializer_list<Bytes> words) {
+void RedisBatch::add_own(std::int64_t database, std::span<const Bytes> words) {
   select(database);
   commands_.add(words);
   mark_own(commands_.count - 1);
@@ -200,6 +213,27 @@ void RedisBatch::include_large_keys(std::size_t built) {
   }
 }
 
+bool RedisBatch::leave_out_indexes(std::size_t refused) {
+  resp::RequestParser parser;
+  Questions kept;
+  std::vector<std::size_t> first_bytes;
+  std::vector<Bytes> words;
+  Bytes database;
+  for (Bytes rest = commands_.bytes; !rest.empty(); rest.remove_prefix(parser.consumed())) {
+    words.clear();
+    CHECK(parser.parse(rest, kLimits, words) == resp::RequestParser::Outcome::command);
+    if (words[0] == "SELECT") database = words[1];
+    const bool is_left_out = !resp::index_command_of(words).empty();
+    if (kept.count == refused && !is_left_out) return false;
+    first_bytes.push_back(kept.bytes.size());
+    is_left_out ? kept.add({"SELECT", database}) : kept.add(words);
+  }
+  if (refused >= kept.count) return false;
+  for (LargeKey& large : large_keys_) large.first_byte = first_bytes[large.first_command];
+  commands_ = std::move(kept);
+  return true;
+}
+
 void RedisBatch::add_value(const Key& key, const Held& held) {
   if (held.dump.empty()) return add_own(key.database, {"DEL", key.key});
   if (const auto known = as_rdb_key(key.key, held))
@@ -237,7 +271,6 @@ void RedisBatch::follow(Findings& findings) const {
 }
 
 void RedisBatch::trace(Outcome outcome, std::span<const Value> results, Findings& findings) const {
-  constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2};
   resp::RequestParser parser;
   Bytes rest = commands_.bytes;
   std::vector<Bytes> words, missing;
@@ -250,7 +283,8 @@ void RedisBatch::trace(Outcome outcome, std::span<const Value> results, Findings
     const auto parsed = parser.parse(rest, kLimits, words);
     CHECK(parsed == resp::RequestParser::Outcome::command);
     rest.remove_prefix(parser.consumed());
-    const bool has_failed = outcome == Outcome::known && results[at].is_error();
+    const bool has_failed = outcome == Outcome::known && results[at].is_error() &&
+                            !had_nothing_to_define(words, results[at]);
     if (probe != probes_.end() && *probe == at) {
       ++probe;
       if (outcome == Outcome::lost || (outcome == Outcome::known && !is_found(results[at])))

@@ -40,7 +40,13 @@ class RedisBatch {
   void add_value(const Key& key, const Held& held);
   void add_comparison(Key key, Held held);
   // Adds a command that does not come from the source's stream.
-  void add_own(std::int64_t database, std::initializer_list<Bytes> words);
+  void add_own(std::int64_t database, std::span<const Bytes> words);
+  void add_own(std::int64_t database, std::initializer_list<Bytes> words) {
+    add_own(database, std::span(words.begin(), words.size()));
+  }
+  // If the command with this number concerns search indexes, the function replaces all that do by
+  // commands without effect, and returns true.
+  bool leave_out_indexes(std::size_t refused);
 
   const Questions& commands() const { return commands_; }
   std::size_t size() const { return commands_.bytes.size() + held_bytes_; }

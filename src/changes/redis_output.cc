@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/check.h"
+#include "resp/index_writes.h"
 
 namespace banyan::changes {
 namespace {
@@ -29,7 +31,8 @@ RedisOutput::RedisOutput(Env& env, OutputOwner& owner, Settings settings)
       router_(loop_, settings_.target, random_seed(env)),
       line_(router_),
       search_(loop_, router_, owner, {home(), key_}),
-      stray_search_(loop_, router_, owner, {home(), key_}) {}
+      stray_search_(loop_, router_, owner, {home(), key_}),
+      indexes_(owner, home()) {}
 
 void RedisOutput::start(Found found) {
   found_ = std::move(found);
@@ -40,6 +43,7 @@ void RedisOutput::start(Found found) {
 
 void RedisOutput::begin_snapshot(const Part& part, Bytes history) {
   new_histories_.emplace_back(history);
+  indexes_.forget();
   const bool is_first = filled_by_ && filled_by_->insert(part.shard).second;
   if (!settings_.empties_target) return is_first ? void() : find_strays(part);
   // If each shard of a cluster has its own relay, the others write other slots. A relay of a whole
@@ -57,6 +61,8 @@ void RedisOutput::find_strays(Part part) {
 void RedisOutput::clear_if_due() {
   if (!std::exchange(is_clearing_due_, false)) return;
   batch_ = RedisBatch(Expiring::none, may_probe_);
+  (void)indexes_.take_defined();
+  has_flush_of_source_ = false;
   flushes_ = true;
 }
 
@@ -73,10 +79,23 @@ void RedisOutput::add_function(Bytes code) {
   batch_.add_own(home(), {"FUNCTION", "LOAD", "REPLACE", code});
 }
 
+void RedisOutput::add_indexes(const Command& command) {
+  clear_if_due();
+  indexes_.add(command, true, batch_);
+}
+
+// Redis logs its definitions as commands that a target can run.
 void RedisOutput::add(Bytes, const Change& change) {
   for (const Command& command : change.commands) {
-    if (equals_ignoring_case(command.words[0], "swapdb")) batch_.add_own(home(), {"DEL", key_});
-    batch_.add_change(command);
+    const auto is = [&](Bytes name) { return equals_ignoring_case(command.words[0], name); };
+    if (is("swapdb")) batch_.add_own(home(), {"DEL", key_});
+    const bool flushes = is("flushall") || is("flushdb");
+    has_flush_of_source_ |= flushes;
+    if (flushes || is("swapdb")) indexes_.forget();
+    if (is("ft._merge"))
+      indexes_.add(command, false, batch_);
+    else if (!indexes_.has_given_up() || resp::index_command_of(command.words).empty())
+      batch_.add_change(command);
   }
 }
 
@@ -98,16 +117,18 @@ void RedisOutput::send(Progress progress, bool, Done done) {
   progress.expiring = batch_.expiring();
   progress.writer = fmt::format("{}.{}", run_, ++batches_);
   const bool flushes = std::exchange(flushes_, false);
-  pending_ = {.batch = std::exchange(batch_, RedisBatch(batch_.expiring(), may_probe_)),
-              .record = to_text(progress),
-              .doubts = std::exchange(doubts_, {}),
-              .is_ready = !flushes,
-              .done = std::move(done)};
+  pending_ = {
+      .batch = std::exchange(batch_, RedisBatch(batch_.expiring(), may_probe_)),
+      .record = to_text(progress),
+      .doubts = std::exchange(doubts_, {}),
+      .indexes = {indexes_.take_defined(), false, std::exchange(has_flush_of_source_, false)},
+      .is_ready = !flushes,
+      .done = std::move(done)};
   pending_->batch.add_own(home(), {"SET", key_, pending_->record});
   if (!flushes) return go_on();
   search_.find_others([this](bool is_alone) {
     if (!is_alone) find_strays({});
-    pending_->flushes = is_alone;
+    pending_->indexes.begins_with_flush = is_alone;
     pending_->is_ready = true;
     go_on();
   });
@@ -133,12 +154,19 @@ void RedisOutput::go_on() {
   }
   if (pending_->built < pending_->batch.large_keys().size())
     return send_piece(pending_->batch.large_keys()[pending_->built]);
-  questions.add({"MULTI"});
-  if (pending_->flushes) questions.add({"FLUSHALL"});
-  questions.bytes += pending_->batch.commands().bytes;
-  questions.count += pending_->batch.commands().count;
+  if (!pending_->first && pending_->indexes.concerns_indexes())
+    return ask(indexes_.questions(pending_->indexes), &RedisOutput::on_indexes_listed);
+  if (!pending_->first) pending_->first.emplace();
+  questions.add({"MULTI"}).add_all(*pending_->first).add_all(pending_->batch.commands());
   questions.add({"EXEC"}).add({"WATCH", key_}).add({"GET", key_});
   ask(std::move(questions), &RedisOutput::on_sent);
+}
+
+void RedisOutput::on_indexes_listed(const Replies& replies) {
+  Questions& first = pending_->first.emplace();
+  if (pending_->indexes.begins_with_flush) first.add({"FLUSHALL"});
+  first.add_all(indexes_.plan(pending_->indexes, replies));
+  go_on();
 }
 
 void RedisOutput::send_piece(LargeKey& large) {
@@ -228,15 +256,26 @@ void RedisOutput::on_sent(const Replies& replies) {
   // The first error gives the reason why a transaction was refused. The last only reports the
   // refusal.
   if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end()) {
-    const auto at = static_cast<std::size_t>(error - replies.begin());  // MULTI comes first
-    const auto renames = [at](const LargeKey& each) { return at - each.first_command - 1 < 2; };
+    const std::ptrdiff_t place = error - replies.begin() - 1;  // MULTI comes first
+    const auto at = static_cast<std::size_t>(place - pending_->first->count);
+    const bool is_first =
+        place >= (pending_->indexes.begins_with_flush ? 1 : 0) && place < pending_->first->count;
+    if (is_forbidden(*error) && (is_first || pending_->batch.leave_out_indexes(at))) {
+      indexes_.give_up(error->text);
+      pending_->first.reset();
+      is_watching_ = false;
+      return poll();
+    }
+    const auto renames = [at](const LargeKey& each) { return at - each.first_command < 2; };
     if (is_forbidden(*error) && std::ranges::any_of(pending_->batch.large_keys(), renames))
       return do_without_temporary_keys(error->text);
     return try_again({Errc::err, "the target returned an error: " + error->text});
   }
   const Value& results = replies[replies.size() - 3];
-  const std::size_t skipped = pending_->flushes ? 1 : 0;
+  const std::size_t skipped = pending_->first->count;
   if (replies.back().text == pending_->record) {
+    for (const Value& result : results.items | std::views::take(skipped))
+      if (result.is_error()) owner_.on_difference("the target has lost an index: " + result.text);
     const bool is_whole = results.items.size() == skipped + pending_->batch.commands().count;
     return on_delivered(is_whole ? std::span(results.items).subspan(skipped)
                                  : std::span<const Value>());
@@ -336,7 +375,9 @@ void RedisOutput::on_unexpected_record(const std::string& record) {
                                                  ? "the target was flushed"
                                                  : "another copy to the same target has begun"});
   const bool is_rival = !record.empty() && !record.contains(" writer=" + run_ + '.');
-  has_position_ = flushes_ = is_clearing_due_ = false;
+  has_position_ = flushes_ = is_clearing_due_ = has_flush_of_source_ = false;
+  indexes_.forget();
+  (void)indexes_.take_defined();
   batch_ = RedisBatch();
   doubts_.clear();
   pending_.reset();

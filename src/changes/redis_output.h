@@ -16,6 +16,7 @@
 #include <set>
 #include <string>
 
+#include "changes/index_copies.h"
 #include "changes/output.h"
 #include "changes/redis_batch.h"
 #include "changes/target_search.h"
@@ -43,6 +44,7 @@ class RedisOutput final : public Output {
   void begin_snapshot(const Part& part, Bytes history) override;
   void add_key(Bytes, std::int64_t database, const persist::RdbKey& key, int version) override;
   void add_function(Bytes code) override;
+  void add_indexes(const Command& command) override;
   void end_snapshot(Bytes, const StreamPosition&) override { clear_if_due(); }
   void add(Bytes, const Change& change) override;
   void add_value(Bytes, const Key& key, const Held& held, std::optional<std::int64_t>) override {
@@ -69,7 +71,9 @@ class RedisOutput final : public Output {
     RedisBatch batch;
     std::string record;  // the value that the batch stores in the progress key
     std::vector<Doubt> doubts;
-    bool flushes = false, is_ready = true;
+    IndexCopies::Batch indexes;
+    std::optional<Questions> first = {};  // these commands go before those of the batch
+    bool is_ready = true;
     Done done;
     std::string long_argument = {};  // of the last transaction; see describe_long_argument()
     std::size_t built = 0;           // of its large keys
@@ -84,6 +88,7 @@ class RedisOutput final : public Output {
   void on_first_poll(const std::string& record);
   void on_identified(const Replies& replies);
   void on_selected(const Replies& replies);
+  void on_indexes_listed(const Replies& replies);
   void send_piece(LargeKey& large);
   void on_piece_sent(const Replies& replies);
   void on_sent(const Replies& replies);
@@ -100,6 +105,7 @@ class RedisOutput final : public Output {
   client::Router router_;
   RoutedLine line_;
   TargetSearch search_, stray_search_;
+  IndexCopies indexes_;
   client::SessionId session_ = client::SessionId::none;
   // The session is watching the progress key, which held `record_` when the watch began.
   bool is_watching_ = false;
@@ -123,7 +129,7 @@ class RedisOutput final : public Output {
   std::vector<std::string> new_histories_;
   std::size_t checked_histories_ = 0;  // how many of them were known when INFO was sent
   std::vector<Doubt> doubts_;
-  bool flushes_ = false, is_clearing_due_ = false;
+  bool flushes_ = false, is_clearing_due_ = false, has_flush_of_source_ = false;
   std::optional<PendingBatch> pending_;
 };
 

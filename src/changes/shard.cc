@@ -74,7 +74,8 @@ void Shard::make_follower(std::optional<StreamPosition> from) {
   const client::Login& login = context_.settings.login;
   follower_ = std::make_unique<Follower>(
       context_.loop, static_cast<ChangeSink&>(*this),
-      Follower::Settings{login.user, login.password, login.is_encrypted}, std::move(from));
+      Follower::Settings{login.user, login.password, login.is_encrypted, false, copies_indexes()},
+      std::move(from));
   link_number_ = follower_->link_number() - 1;
 }
 
@@ -239,6 +240,13 @@ void Shard::on_function(Bytes code) {
   if (!context_.settings.shares_target) context_.output.add_function(code);
 }
 
+void Shard::on_indexes(const Command& command) {
+  if (!copies_indexes())
+    log_notice("the source has search indexes, whose definitions are not copied");
+  else if (context_.settings.filter.wants_database(command.database))
+    context_.output.add_indexes(command);
+}
+
 void Shard::on_snapshot_end(const StreamPosition& at) {
   CHECK(follower_->position() == at);
   log_notice("the snapshot is complete");
@@ -246,8 +254,9 @@ void Shard::on_snapshot_end(const StreamPosition& at) {
   context_.output.end_snapshot(name_, at);
 }
 
-// Two relays may copy different keys in opposite directions, so only wanted keys count.
-bool Shard::is_from_target(const Change& change) {
+// Two relays may copy different keys in opposite directions, so only wanted keys count. Any other
+// change that has come from the target is an echo.
+bool Shard::is_from_target(const Change& change, bool& is_echo) {
   const std::vector<std::string> runs = runs_behind(change);
   const Bytes own = context_.output.run();
   if (runs.empty() || own.empty()) [[likely]]
@@ -259,7 +268,8 @@ bool Shard::is_from_target(const Change& change) {
       return context_.settings.filter.wants_key(key);
     });
   };
-  if (found == runs.end() || std::ranges::none_of(change.commands, is_wanted)) return false;
+  is_echo = found != runs.end();
+  if (!is_echo || std::ranges::none_of(change.commands, is_wanted)) return false;
   is_in_circle_ = *found == own;
   return true;
 }
@@ -267,12 +277,13 @@ bool Shard::is_from_target(const Change& change) {
 void Shard::on_change(const Change& change) {
   // The position may be saved at any time, so it must not be ahead of what the output has received.
   DCHECK(follower_->offset() < change.offset);
-  if (is_from_target(change)) [[unlikely]] {
+  bool is_echo = false;
+  if (is_from_target(change, is_echo)) [[unlikely]] {
     needs_snapshot_ = "another relay has copied from the target to the source in the meantime";
     return;
   }
   ++counters_.changes;
-  const ChangeSorter::Loss loss = sorter_.take(change, change.offset <= sent_);
+  const ChangeSorter::Loss loss = sorter_.take(change, change.offset <= sent_, is_echo);
   if (loss.needs_snapshot && context_.settings.shares_target)
     context_.owner.on_fatal_error({Errc::err, "the data of the source were flushed"});
   if (loss.needs_snapshot) needs_snapshot_ = "databases were swapped";

@@ -94,9 +94,7 @@ class Shard final : private ChangeSink {
   // The value of a progress key is read twice.
   bool wants_only_value(Bytes key) const override { return !key.starts_with(kProgressPrefix); }
   void on_function(Bytes code) override;
-  void on_indexes() override {
-    log_notice("the source has search indexes, whose definitions are not copied");
-  }
+  void on_indexes(const Command& command) override;
   void on_snapshot_end(const StreamPosition& at) override;
   void on_change(const Change& change) override;
   void on_news() override { context_.owner.wake(); }
@@ -104,10 +102,13 @@ class Shard final : private ChangeSink {
 
   bool has_slots() const { return context_.layout.slots != 0; }
   bool has_room() const { return context_.output.size() < context_.settings.held_max; }
+  bool copies_indexes() const {
+    return context_.output.is_server() && !context_.settings.shares_target;
+  }
   Part part(SlotSet slots) const { return {name_, std::move(slots)}; }
   void make_follower(std::optional<StreamPosition> from);
   void start_over(const std::string& why);
-  bool is_from_target(const Change& change);
+  bool is_from_target(const Change& change, bool& is_echo);
   void check_link();
   void advance();
   void place_values();

@@ -29,6 +29,11 @@ struct Questions {
   Questions& add(std::initializer_list<Bytes> words) {
     return add(std::span<const Bytes>(words.begin(), words.size()));
   }
+  Questions& add_all(const Questions& more) {
+    bytes += more.bytes;
+    count += more.count;
+    return *this;
+  }
   Questions& add(const Words& words) { return add(std::vector<Bytes>(words.begin(), words.end())); }
 };
 
