@@ -19,6 +19,7 @@ def add_books(through: Node, *homes: Node) -> None:
     """Adds BOOKS, and one key that does not fit the index. With `homes`, the books go to these in
     turn, because a ring may put such similar names all on one server."""
     through.call(*CREATE)
+    through.call("FT.ALIASADD", "shelf", "books")
     for year, key in enumerate(BOOKS):
         home = homes[year % len(homes)] if homes else through
         home.call("HSET", key, "title", "Running dogs", "year", year)
@@ -41,7 +42,7 @@ def check_books(page: Dashboard) -> None:
     index, = page.post(LIST)["indexes"]
     assert index.pop("bytes") > 0 and index.pop("last_error") not in ("", "N/A")
     assert index == {
-        "name": "books", "key_type": "HASH", "prefixes": ["book:"],
+        "name": "books", "aliases": ["shelf"], "key_type": "HASH", "prefixes": ["book:"],
         "fields": [{"name": "title", "path": "title", "type": "TEXT"},
                    {"name": "year", "path": "year", "type": "NUMERIC"}],
         "documents": 60, "is_indexing": False, "percent": 100, "failures": 1,
@@ -50,6 +51,9 @@ def check_books(page: Dashboard) -> None:
     assert all(each["total"] == 60 and each["unheard"] == [] for each in pages)
     assert sorted(key for each in pages for key in each["keys"]) == sorted(BOOKS)
     assert page.post(QUERY, index="books", query="@year:[7 7]")["keys"] == ["book:7"]
+    hit = page.post(QUERY, index="shelf", query="@year:[7 7]", fields=["year", "none", "title"])
+    assert hit["values"] == [[{"value": "7", "is_cut": False}, None,
+                              {"value": "Running dogs", "is_cut": False}]]
     assert "Syntax error" in refusal(page, QUERY, index="books", query="@year:[1")
     assert "no such index" in refusal(page, QUERY, index="none", query="*")
 
@@ -62,7 +66,11 @@ def test_indexes_of_one_group(nodes: Nodes) -> None:
     check_books(page)
     assert refusal(page, QUERY, index="books", query="(") == server.error_of(
         "FT.SEARCH", "books", "(")
-    for wrong in ({"offset": -1}, {"offset": 2**62}, {"db": -1}, {"group": "none"}):
+    server.call("HSET", "book:long", "title", "long " + "é" * 500)
+    assert page.post(QUERY, index="books", query="long", fields=["title"])["values"] == [
+        [{"value": "long " + "é" * 97, "is_cut": True}]]
+    for wrong in ({"fields": ["a"] * 17}, {"offset": -1}, {"offset": 2**62}, {"db": -1},
+                  {"group": "none"}):
         assert refusal(page, QUERY, index="books", query="*", **wrong)
     with server.client() as client:
         client.call("SELECT", 3)

@@ -8,7 +8,7 @@ await browse(async (open, shot) => {
   const page = await open("light", 1280, 720);
   await page.getByRole("link", { name: "Indexes" }).click();
   const row = page.getByRole("region", { name: "Indexes" }).getByRole("row", { name: /^books/ });
-  const cells = /HASH.*book:.*title TEXT, year NUMERIC.*62.*B.*100 %.*1 Last at book:bad: /;
+  const cells = /shelf.*HASH.*book:.*title TEXT, year NUMERIC.*62.*B.*100 %.*1 Last at book:bad: /;
   assert.match(await row.textContent(), cells);
   await press(row, "books");
   const panel = page.getByRole("region", { name: "Query books" });
@@ -23,6 +23,7 @@ await browse(async (open, shot) => {
     await panel.getByText(`${range} of 60`).waitFor();
   }
   assert.equal(await panel.getByRole("link").count(), 10);
+  assert.equal(await panel.getByRole("cell", { name: "Running dogs" }).count(), 10);
   assert.ok(await panel.getByRole("button", { name: "Next" }).isDisabled());
   await shot(page, "indexes");
 

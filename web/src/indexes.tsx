@@ -13,8 +13,10 @@ import type { Bytes } from "./text";
 
 const INDEXING_INTERVAL_MS = 1000;
 const IDLE_INTERVAL_MS = 5000;
+const SHOWN_FIELDS_MAX = 6;
 
 interface Details {
+  aliases: Bytes[];
   key_type: string;
   prefixes: Bytes[];
   fields: { name: Bytes; path: Bytes; type: string }[];
@@ -42,6 +44,8 @@ interface Listing extends Paged {
 
 interface Hits extends Paged {
   keys: Bytes[];
+  values: ({ value: Bytes; is_cut: boolean } | null)[][]; // by key, and then by field
+  fields: Bytes[];
   homes: string[]; // the group of each key, if one must be named to open it
 }
 
@@ -103,6 +107,7 @@ function detail(name: string, style: string, show: (index: Details) => string): 
 }
 
 const DETAILS: Column<Index>[] = [
+  detail("Aliases", "wrap", (index) => index.aliases.map(shownBytes).join(", ")),
   detail("Key type", "", (index) => index.key_type),
   detail("Prefixes", "wrap", prefixesText),
   detail("Fields", "wrap", (index) => index.fields.map(fieldText).join(", ")),
@@ -116,9 +121,26 @@ const DETAILS: Column<Index>[] = [
   },
 ];
 
-async function findHits(choice: Choice, db: number, hasGroups: boolean): Promise<Hits> {
+const shownFields = (index: Index) =>
+  ("fields" in index ? index.fields : [])
+    .filter((field) => field.type !== "VECTOR")
+    .slice(0, SHOWN_FIELDS_MAX)
+    .map((field) => field.name);
+
+const valueColumns = ({ fields, values }: Hits): Column<number>[] =>
+  fields.map((name, field) => ({
+    name: shownBytes(name),
+    class: "wrap",
+    cell: (at) => {
+      const held = values[at][field];
+      return held ? `${shownBytes(held.value)}${held.is_cut ? "…" : ""}` : "–";
+    },
+  }));
+
+async function findHits(choice: Choice, fields: Bytes[], db: number, hasGroups: boolean) {
   const { group, index, query, offset } = choice;
-  const hits = await post<Hits>("/api/indexes/query", { db, group, index, query, offset });
+  const asked = { db, group, index, query, offset, fields };
+  const hits: Hits = { ...(await post<Hits>("/api/indexes/query", asked)), fields };
   const { keys } = hits;
   if (group || !hasGroups) return { ...hits, homes: keys.map(() => group ?? "") };
   const found = await post<{ keys: { group: string }[] }>("/api/data/describe", { db, keys });
@@ -140,7 +162,7 @@ function Query({ choice, choose, index, db, hasGroups }: QueryProps) {
   useEffect(() => {
     if (choice.query === undefined) return;
     let isWanted = true;
-    findHits(choice, db, hasGroups).then(
+    findHits(choice, shownFields(index), db, hasGroups).then(
       (hits) => isWanted && setOutcome({ hits, offset: choice.offset }),
       (why: Error) => isWanted && setOutcome({ error: why.message }),
     );
@@ -177,7 +199,10 @@ function Query({ choice, choose, index, db, hasGroups }: QueryProps) {
       {error && <p role="alert">{error}</p>}
       {choice.query !== undefined && !hits && !error && <Loading />}
       {hits && hits.keys.length > 0 && (
-        <Table columns={[{ name: "Key", cell: link }]} rows={[...hits.keys.keys()]} />
+        <Table
+          columns={[{ name: "Key", cell: link }, ...valueColumns(hits)]}
+          rows={[...hits.keys.keys()]}
+        />
       )}
       {hits && <Pager of={hits} offset={offset} turn={(to) => choose({ ...choice, offset: to })} />}
     </Panel>

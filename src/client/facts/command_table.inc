@@ -191,6 +191,7 @@
 {.name = "ft.aggregate", .is_readonly = true, .arity = -3},
 {.name = "ft.aliasadd", .arity = 3},
 {.name = "ft.aliasdel", .arity = 2},
+{.name = "ft.aliaslist", .is_readonly = true, .arity = 2},
 {.name = "ft.aliasupdate", .arity = 3},
 {.name = "ft.alter", .arity = -5},
 {.name = "ft.create", .arity = -4},

@@ -1,4 +1,6 @@
 // The routes that list the search indexes and query one of them.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
@@ -15,6 +17,7 @@ using http::Status;
 using resp::Value;
 
 constexpr std::int64_t kIndexPageSize = 25;
+constexpr std::size_t kShownFieldsMax = 16, kShownValueBytesMax = 200;
 
 struct IndexRequest {
   Call call;
@@ -69,7 +72,7 @@ void write_index_field(json::Writer& out, const Value& field) {
               {"type", member_of_pairs(field, "type").text}});
 }
 
-void write_index(json::Writer& out, Bytes name, const Value& info) {
+void write_index(json::Writer& out, Bytes name, const Value& info, const Value& aliases) {
   if (info.is_error()) return out.object({{"name", json::bytes(name)}, {"error", info.text}});
   const Value& rule = member_of_pairs(info, "index_definition");
   const Value& errors = member_of_pairs(info, "Index Errors");
@@ -77,12 +80,13 @@ void write_index(json::Writer& out, Bytes name, const Value& info) {
   const auto last = [&](Bytes what) {
     return failures.value_or(0) == 0 ? Bytes() : Bytes(member_of_pairs(errors, what).text);
   };
-  const auto write_prefix = [](json::Writer& to, const Value& prefix) {
-    to.value(json::bytes(prefix.text));
+  const auto write_text = [](json::Writer& to, const Value& each) {
+    to.value(json::bytes(each.text));
   };
   out.object({{"name", json::bytes(name)},
+              {"aliases", json::list(aliases.items, write_text)},
               {"key_type", member_of_pairs(rule, "key_type").text},
-              {"prefixes", json::list(member_of_pairs(rule, "prefixes").items, write_prefix)},
+              {"prefixes", json::list(member_of_pairs(rule, "prefixes").items, write_text)},
               {"fields", json::list(member_of_pairs(info, "attributes").items, write_index_field)},
               {"documents", count_in_info(info, "num_docs")},
               {"bytes", count_in_info(info, "total_index_memory_sz_mb", 1 << 20)},
@@ -114,9 +118,16 @@ void describe_next_index(const std::shared_ptr<IndexListing>& listing) {
   const auto on_info = [listing, done](const Result<Value>& info) {
     if (!info || (info->is_error() && info->text.starts_with("TRYAGAIN")))
       return (void)refuse_failed_search(listing->request.call, info);
-    listing->described.emplace_back(
-        [&](json::Writer& out) { write_index(out, listing->names[done], *info); });
-    describe_next_index(listing);
+    // Servers before Banyan 0.5 and Redis 8.10 refuse the command, and show no aliases.
+    call_indexes(listing->request.call.context, listing->request.scope,
+                 {"FT.ALIASLIST", listing->names[done]},
+                 [listing, done, info = *info](const Result<Value>& aliases) {
+                   if (!aliases) return (void)refuse_failed_search(listing->request.call, aliases);
+                   listing->described.emplace_back([&](json::Writer& out) {
+                     write_index(out, listing->names[done], info, *aliases);
+                   });
+                   describe_next_index(listing);
+                 });
   };
   call_indexes(request.call.context, request.scope, {"FT.INFO", listing->names[done]}, on_info);
 }
@@ -140,25 +151,55 @@ void list_indexes(const Call& call) {
 
 // ---- Queries.
 
-// The hits have no content, because values can be huge, and the data browser reads them with care.
+// A value is cut between two characters, so that a text remains one.
+void write_hit_values(json::Writer& out, const Value& hit, const std::vector<std::string>& fields) {
+  out.value(json::list(fields, [&](json::Writer& to, const std::string& field) {
+    const Value& value = member_of_pairs(hit, field);
+    if (!value.is_text()) return to.value(nullptr);
+    std::size_t size = std::min(value.text.size(), kShownValueBytesMax);
+    for (int i = 0; i < 3 && size < value.text.size() && (value.text[size] & 0xc0) == 0x80; ++i)
+      --size;
+    to.object({{"value", json::bytes(Bytes(value.text).substr(0, size))},
+               {"is_cut", size < value.text.size()}});
+  }));
+}
+
 void query_index(const Call& call) {
   const std::optional<IndexRequest> request = index_request_in(call);
   if (!request) return;
-  const auto on_hits = [call, unheard = request->unheard()](const Result<Value>& reply) {
+  std::vector<std::string> fields;
+  if (const Value* const given = call.find("fields"))
+    for (const Value& field : given->items) fields.push_back(field.text);
+  if (fields.size() > kShownFieldsMax)
+    return call.refuse(Status::bad_request,
+                       fmt::format("'fields' may have at most {} names", kShownFieldsMax));
+  const auto on_hits = [call, fields, unheard = request->unheard()](const Result<Value>& reply) {
     if (refuse_failed_search(call, reply)) return;
     if (reply->items.empty())
       return call.refuse(Status::bad_gateway, "the reply to FT.SEARCH has no total");
     std::vector<Bytes> keys;
-    for (const Value& key : std::span(reply->items).subspan(1)) keys.emplace_back(key.text);
+    std::vector<json::Fragment> values;
+    for (const Value& item : std::span(reply->items).subspan(1))
+      if (item.is_text())
+        keys.emplace_back(item.text);
+      else
+        values.emplace_back([&](json::Writer& out) { write_hit_values(out, item, fields); });
     call.reply({{"total", reply->items[0].integer},
                 {"page_size", kIndexPageSize},
                 {"unheard", unheard},
-                {"keys", json::list_of_bytes(keys)}});
+                {"keys", json::list_of_bytes(keys)},
+                {"values", values}});
   };
-  call_indexes(call.context, request->scope,
-               {"FT.SEARCH", call.text("index"), call.text("query"), "NOCONTENT", "LIMIT",
-                std::to_string(request->offset), std::to_string(kIndexPageSize)},
-               on_hits);
+  client::Words words{"FT.SEARCH",
+                      call.text("index"),
+                      call.text("query"),
+                      "LIMIT",
+                      std::to_string(request->offset),
+                      std::to_string(kIndexPageSize),
+                      "RETURN",
+                      std::to_string(fields.size())};
+  words.insert(words.end(), fields.begin(), fields.end());
+  call_indexes(call.context, request->scope, std::move(words), on_hits);
 }
 
 constexpr Field kIndexGroup = {
@@ -167,19 +208,21 @@ constexpr Field kIndexGroup = {
 constexpr Field kIndexOffset = {"offset", Type::number, false,
                                 "The number of results that come before this page."};
 constexpr Field kIndexList[] = {kDatabaseField, kIndexGroup, kIndexOffset};
-constexpr Field kIndexQuery[] = {{"index", Type::text, true, "The name of the index."},
-                                 {"query", Type::text, true, "The query, as for FT.SEARCH."},
-                                 kDatabaseField,
-                                 kIndexGroup,
-                                 kIndexOffset};
+constexpr Field kIndexQuery[] = {
+    {"index", Type::text, true, "The name of the index."},
+    {"query", Type::text, true, "The query, as for FT.SEARCH."},
+    {"fields", Type::texts, false, "The fields whose first 200 bytes are returned for each key."},
+    kDatabaseField,
+    kIndexGroup,
+    kIndexOffset};
 
 constexpr Route kIndexRoutes[] = {
     {"POST", "/api/indexes", Role::read,
      "Returns one page of the search indexes, with their definitions and figures.", kIndexList,
      list_indexes},
     {"POST", "/api/indexes/query", Role::read,
-     "Returns the number of keys that match a query, and one page of their names.", kIndexQuery,
-     query_index},
+     "Returns the number of keys that match a query, and one page of their names and values.",
+     kIndexQuery, query_index},
 };
 
 }  // namespace

@@ -25,7 +25,7 @@ struct IndexScope {
 
 using OnIndexReply = std::function<void(const Result<resp::Value>& reply)>;
 
-// `words` are FT._LIST, FT.INFO or FT.SEARCH with their arguments. The reply is in RESP2.
+// `words` are a search command that changes nothing. The reply is in RESP2.
 void call_indexes(ApiContext& context, const IndexScope& scope, client::Words words,
                   OnIndexReply on_reply);
 

@@ -40,7 +40,8 @@ Coordinator::Coordinator(Words command, Settings settings, Instant now, UnixMs u
     : words_(std::move(command)), settings_(std::move(settings)), unix_now_(unix_now) {
   const std::vector<Bytes> words = views_of(words_);
   Duration timeout = settings_.timeout;
-  if (equals_ignoring_case(words[0], "FT._LIST")) {
+  if (equals_ignoring_case(words[0], "FT._LIST") ||
+      equals_ignoring_case(words[0], "FT.ALIASLIST")) {
     command_ = Command::list;
   } else if (equals_ignoring_case(words[0], "FT.INFO")) {
     command_ = Command::info;
@@ -290,7 +291,10 @@ void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes
     case Command::change:
       return reply.ok();
     case Command::list:
-      return write_names(reply, catalog_);
+      if (words_.size() == 1) return write_names(reply, catalog_);
+      if (const Result<> written = write_aliases(reply, catalog_, words_[1]); !written)
+        reply.error(written.error());
+      return;
     case Command::info:
       return write_info(reply, *catalog_.find_index(words_[1]), figures_);
     case Command::query:

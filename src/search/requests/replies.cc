@@ -151,6 +151,16 @@ void write_names(resp::ReplyWriter& reply, const Catalog& catalog) {
   reply.end_set(names, count);
 }
 
+Result<> write_aliases(resp::ReplyWriter& reply, const Catalog& catalog, Bytes index) {
+  const Catalog::Entry* const found = catalog.find(index);
+  if (found == nullptr || found->definition == nullptr) return no_such_index("", index);
+  const auto is_alias = [index](const Catalog::Named& each) { return each.second.target == index; };
+  reply.set(static_cast<std::size_t>(std::ranges::count_if(catalog.entries(), is_alias)));
+  for (const Catalog::Named& each : catalog.entries())
+    if (is_alias(each)) reply.bulk(each.first);
+  return {};
+}
+
 std::unexpected<Error> no_such_index(Bytes command, Bytes name) {
   if (!equals_ignoring_case(command, "FT.SEARCH") && !equals_ignoring_case(command, "FT.AGGREGATE"))
     return unknown_index();

@@ -15,6 +15,7 @@ void write_rows(resp::ReplyWriter& reply, const std::vector<Column>& columns, Fo
                 std::size_t count);
 void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Figures& figures);
 void write_names(resp::ReplyWriter& reply, const Catalog& catalog);
+Result<> write_aliases(resp::ReplyWriter& reply, const Catalog& catalog, Bytes index);
 
 // Libraries expect one text from queries, and another from FT.INFO and FT.DROPINDEX.
 std::unexpected<Error> no_such_index(Bytes command, Bytes name);

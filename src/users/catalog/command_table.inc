@@ -309,6 +309,7 @@ constexpr CommandSpec kCommands[] = {
     {.name = "ft.aggregate", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-3}, .flags = Flag{67108866}},
     {.name = "ft.aliasadd", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}},
     {.name = "ft.aliasdel", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {2}, .flags = Flag{16777217}},
+    {.name = "ft.aliaslist", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {2}, .flags = Flag{2}},
     {.name = "ft.aliasupdate", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}},
     {.name = "ft.alter", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-5}, .flags = Flag{16777221}},
     {.name = "ft.create", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-4}, .flags = Flag{16777221}},

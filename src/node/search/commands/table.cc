@@ -18,6 +18,12 @@ Result<> list_indexes(Call& call) {
   return {};
 }
 
+Result<> list_aliases(Call& call) {
+  if (needs_coordinator(call)) return coordinate(call);
+  return search::write_aliases(call.reply, node_of(call).search().catalog_of(call.db.number()),
+                               call.arg(1));
+}
+
 Result<> read_catalog(Call& call) {
   call.reply.bulk(node_of(call).search().catalog_of(call.db.number()).encode());
   return {};
@@ -120,6 +126,14 @@ constexpr CommandSpec kTable[] = {
                      .since = "8.0.0",
                      .arity = exactly(2),
                      .syntax = "alias"}),
+    of_search({.name = "ft.aliaslist",
+               .summary = "Returns the aliases of an index.",
+               .complexity = "O(N) in the indexes.",
+               .since = "8.10.0",
+               .arity = exactly(2),
+               .flags = Flag::readonly,
+               .syntax = "index",
+               .run = list_aliases}),
     change_of_index({.name = "ft.aliasupdate",
                      .summary = "Points an alias to an index, whether or not the alias exists.",
                      .complexity = "O(N) in the indexes.",
