@@ -65,7 +65,9 @@ Result<bool> is_built(Servers& servers, unsigned database, const std::string& na
   for (const Servers::Answer& answer : answers) {
     TRY_IN(const changes::Replies& replies, answer.replies, "ask about the index " + name);
     const resp::Value& info = replies.front();
-    if (info.is_error() && info.text.starts_with("TRYAGAIN"))
+    constexpr Bytes kAbsent[] = {"nknown index", "no such index", "not found", "unknown command"};
+    if (info.is_error() &&
+        std::ranges::none_of(kAbsent, [&](Bytes phrase) { return info.text.contains(phrase); }))
       return fail(fmt::format("cannot tell whether the index {} is complete: {}", name, info.text));
     if (member_of(member_of(info, "Index Errors"), "background indexing status")
             .text.starts_with("OOM"))
