@@ -49,16 +49,20 @@ bool RequestDispatcher::retry(Request& request, Server& from, Bytes error) {
   const bool is_in_doubt =
       is_unconfirmed(error) ? may_run_twice(request.command, deployment_)
                             : code == "NOREPLICAS" && std::as_const(request).delay().may_have_run;
-  if (!has_other_home && !is_in_doubt &&
+  const bool may_use_primary =
+      request.command.from == ReadFrom::replica || request.command.from == ReadFrom::nearest;
+  const bool is_replica = from.group != nullptr && from.group->primary != &from;
+  const bool lacks_index = may_use_primary && is_replica && !request.command.runs_script &&
+                           error.starts_with("TRYAGAIN The index is still being built");
+  if (!has_other_home && !is_in_doubt && !lacks_index &&
       !is_refusal(error, deployment_.has_slots(), request.command.runs_script))
     return false;
   if (ClusterFollower* const cluster = discovery_.cluster();
       cluster != nullptr && (code == "CLUSTERDOWN" || code == "LOADING"))
     cluster->on_out_of_service(from);
-  const bool may_use_primary =
-      request.command.from == ReadFrom::replica || request.command.from == ReadFrom::nearest;
-  const bool lacks_data = code == "MASTERDOWN" || code == "LOADING";
+  const bool lacks_data = code == "MASTERDOWN" || code == "LOADING" || lacks_index;
   if (lacks_data) from.failed_at = loop_.now();
+  if (is_replica && (code == "LOADING" || lacks_index)) from.is_unproven = true;
   const bool is_from_replica = code == "READONLY" || code == "BEHIND";
   if (is_from_replica && from.group != nullptr && request.command.from == ReadFrom::primary)
     discovery_.on_not_primary(*from.group);

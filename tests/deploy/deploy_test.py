@@ -10,6 +10,7 @@ from lib.counting import CountingWriter
 from lib.nodes import ROOT, Nodes, Skip, server_path
 from lib.ports import free_ports
 from lib.resp import Client, ReplyError, info
+from lib.search import SearchingWriter, fill_with_texts
 from lib.tls import Certificates
 from lib.wait import wait_until
 
@@ -90,14 +91,14 @@ class Shop(Described):
     def primary(self):
         return next(unit for unit in self.servers() if self.call(unit, "ROLE")[0] == b"master")
 
-    def writer(self):
+    def writer(self, kind=CountingWriter):
         """Through the first proxy that runs."""
         def connect():
             with contextlib.suppress(ConnectionError):
                 return self.connect(HOSTS[0], self.port + 6)
             return self.connect(HOSTS[1], self.port + 6)
         wait_until(lambda: connect().close() is None, "a proxy answers", 30)
-        return CountingWriter(connect, every_s=0.02)
+        return kind(connect, every_s=0.02)
 
 
 def check_writes(writer: CountingWriter):
@@ -220,6 +221,29 @@ def test_a_leader_that_is_told_to_end_costs_the_clients_of_a_proxy_no_error(node
 
 test_a_primary_that_is_told_to_end_costs_the_clients_of_a_proxy_no_error.limit_s = 120
 test_a_leader_that_is_told_to_end_costs_the_clients_of_a_proxy_no_error.limit_s = 120
+
+
+def test_a_rolling_restart_fails_no_search(nodes: Nodes):
+    def is_rewritten(unit: Unit) -> bool:
+        facts = shop.call(unit, "INFO")
+        if facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0":
+            if int(facts["aof_base_size"]) > 0.9 * int(facts["aof_current_size"]):
+                return True
+            shop.call(unit, "BGREWRITEAOF")
+        return False
+
+    # A query that had to wait for the whole index would run out of time.
+    with Shop(nodes, copies=2, proxies=2, settings={"search-timeout": 500}) as shop:
+        shop.roll_out()
+        with shop.connect(shop.primary().machine.name, shop.port) as client:
+            fill_with_texts(client, 4000)
+            assert client.call("WAIT", 1, 15_000) == 1
+        for unit in shop.servers():  # a server that replays commands indexes them as it loads
+            wait_until(lambda unit=unit: is_rewritten(unit), "the file is rewritten", 60)
+        with shop.writer(SearchingWriter) as searcher:
+            shop.restart()
+        check_writes(searcher)
+        assert all(shop.call(unit, "INFO")["serves_reads"] == "1" for unit in shop.servers())
 
 
 def test_a_deployment_with_tls_and_backups_takes_a_setting_at_its_restart(nodes: Nodes):

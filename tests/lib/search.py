@@ -2,8 +2,9 @@
 import threading
 from typing import Any
 
+from .counting import CountingWriter
 from .nodes import Node
-from .resp import ReplyError
+from .resp import Client, ReplyError
 from .wait import wait_until
 
 CREATE = ("FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "text", "TEXT", "kind", "TAG",
@@ -41,6 +42,26 @@ def index_info(node: Node, name: str = "items") -> dict[str, Any]:
 
 def wait_built(node: Node) -> None:
     wait_until(lambda: int(index_info(node)["indexing"]) == 0, "the index is built", 60)
+
+
+def fill_with_texts(client: Client, count: int) -> None:
+    """Makes an index that takes long to build, because each item has 300 words."""
+    client.call(*CREATE)
+    for first in range(0, count, 200):
+        client.pipeline([("HSET", f"item:{number}", "number", number, "text",
+                          " ".join(f"w{number * word % 99_991}ing" for word in range(300)))
+                         for number in range(first, first + 200)])
+
+
+class SearchingWriter(CountingWriter):
+    """Before each write, it searches for one item of fill_with_texts()."""
+
+    def _write(self, number: int) -> object:
+        self._client = self._client or self.connect()
+        total = self._client.call("FT.SEARCH", "items", "@number:[7 7]", "LIMIT", 0, 0)
+        if total != [1]:
+            raise ReplyError(f"a search gave {total!r}")
+        return super()._write(number)
 
 
 class Searching:

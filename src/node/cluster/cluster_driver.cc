@@ -236,7 +236,9 @@ void ClusterDriver::tick() {
   node_.env().main_loop().call_after(core_->until_tick(), [this] { tick(); });
   links_.close_useless(
       static_cast<std::size_t>(node_.settings().cluster.link_send_buffer_max_bytes));
-  if (state().settings.no_failover == may_take_over(node_)) on_settings();
+  if (state().settings.no_failover == may_take_over(node_) ||
+      state().settings.priority != priority_of(node_))
+    on_settings();
   saved_slots_.tick();
   report_data();
   report_shard();

@@ -1,6 +1,7 @@
 #include "node/cluster/core_settings.h"
 
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 
 namespace banyan::node {
 namespace {
@@ -26,6 +27,14 @@ bool may_take_over(Node& node) {
   return quorum::epoch_of(node.log_history().now().id.text()) == 0;
 }
 
+// Among replicas with equal data, one that cannot search yet comes last.
+int priority_of(Node& node) {
+  const Worker::Inside inside(node.main_worker());
+  return node.policy().is_replica && !node.search().readiness()
+             ? std::numeric_limits<int>::max()
+             : static_cast<int>(node.settings().replication.priority);
+}
+
 int bus_port_of(Node& node) {
   const config::Settings& s = node.settings();
   if (s.cluster.port != 0) return s.cluster.port;
@@ -48,7 +57,7 @@ cluster::Settings core_settings_of(Node& node) {
       .stays_in_shard = node.settings().replication.needs_quorum(),
       .needs_full_coverage = s.require_full_coverage,
       .no_failover = !may_take_over(node),
-      .priority = static_cast<int>(node.settings().replication.priority),
+      .priority = priority_of(node),
       .announced = {.host = s.announce_ip,
                     .port = s.announce_port != 0 ? s.announce_port : port,
                     .tls_port = s.announce_tls_port != 0 ? s.announce_tls_port : tls_port,

@@ -9,6 +9,7 @@
 namespace banyan::node {
 
 bool may_take_over(Node& node);  // the slots of its primary
+int priority_of(Node& node);
 int bus_port_of(Node& node);
 cluster::Settings core_settings_of(Node& node);
 

@@ -5,6 +5,7 @@
 #include "node/clients/deferred.h"
 #include "node/cluster/cluster_handlers.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -200,6 +201,9 @@ Result<> cluster_fail_over(Call& call, ClusterDriver& driver) {
   } else if (call.size() != 2) {
     return fail(Errc::syntax);
   }
+  if (const Result<> ready = node_of(call).search().readiness();
+      !ready && kind == cluster::HandoverKind::agreed && node_of(call).policy().is_replica)
+    return fail(Errc::custom, ready.error().reply_line() + " Try again when it is ready.");
   return reply_ok(call, driver.shard_voters().fail_over(kind));
 }
 

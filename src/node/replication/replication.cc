@@ -7,6 +7,7 @@
 #include "node/clients/all_workers.h"
 #include "node/clients/durability.h"
 #include "node/log/certain_replies.h"
+#include "node/search/search_driver.h"
 #include "node/storage/aof.h"
 #include "node/storage/persistence.h"
 #include "protocols/replication/psync.h"
@@ -306,10 +307,13 @@ replication::failover::View Replication::view() const {
     if (*replication::info_name(core.state()) == '\0') continue;
     // Any other replica would lead without asking the voters.
     if (quorum_.is_on() && quorum_.voter_of(core) == nullptr) continue;
-    view.replicas.push_back({.address = {core.ip(), core.profile().listening_port},
-                             .acked = core.acked(),
-                             .is_online = core.state() == replication::ReplicaFeed::State::online &&
-                                          !core.is_in_doubt()});
+    view.replicas.push_back(
+        {.address = {core.ip(), core.profile().listening_port},
+         .acked = core.acked(),
+         .is_online =
+             core.state() == replication::ReplicaFeed::State::online && !core.is_in_doubt(),
+         // A primary that is leaving, or cannot search either, has no reason to wait.
+         .is_unready = core.is_indexing() && !failover_.is_wanted() && node_.search().readiness()});
   }
   return view;
 }

@@ -6,6 +6,7 @@
 #include "node/families.h"
 #include "node/log/await_copies.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 #include "node/storage/persistence.h"
 
 namespace banyan::node {
@@ -255,7 +256,10 @@ Result<> role(Call& call) {
     call.reply.bulk("slave");
     call.reply.bulk(link.primary()->host);
     call.reply.integer(link.primary()->port);
-    call.reply.bulk(replication::role_name(link.state()));
+    // In Redis, building the indexes is a part of loading. Clients avoid the replica meanwhile.
+    const Bytes state = replication::role_name(link.state());
+    const bool is_building = state == "connected" && node_of(call).search().census().reloading != 0;
+    call.reply.bulk(is_building ? "sync" : state);
     call.reply.integer(link.position() ? link.position()->offset : -1);
     return {};
   }

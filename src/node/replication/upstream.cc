@@ -3,6 +3,7 @@
 #include "base/overloaded.h"
 #include "node/clients/client_info.h"
 #include "node/log/compressed_stream.h"
+#include "node/search/search_driver.h"
 #include "protocols/replication/replconf.h"
 #include "resp/request_writer.h"
 
@@ -21,12 +22,14 @@ bool never_leads(Node& node) {
          (settings.cluster.enabled && settings.cluster.replica_no_failover);
 }
 
-std::string encode_ack(const link::SendAck& ack, bool is_never_promoted) {
+std::string encode_ack(const link::SendAck& ack, Node& node) {
+  const Worker::Inside inside(node.main_worker());
   const std::string offset = std::to_string(ack.offset);
   const std::string fsynced = std::to_string(ack.fsynced.value_or(0));
   std::vector<Bytes> words = {"REPLCONF", "ACK", offset};
   if (ack.fsynced) words.insert(words.end(), {"FACK", fsynced});
-  if (is_never_promoted) words.insert(words.end(), {replication::kNeverLeads, "1"});
+  if (!node.search().readiness()) words.insert(words.end(), {replication::kIsIndexing, "1"});
+  if (never_leads(node)) words.insert(words.end(), {replication::kNeverLeads, "1"});
   std::string request;
   resp::append_command(request, words);
   return request;
@@ -121,7 +124,7 @@ void Upstream::carry_out() {
                      send(encoded);
                    },
                    [&](const link::SendNewline&) { send("\n"); },
-                   [&](const link::SendAck& a) { send(encode_ack(a, never_leads(node_))); },
+                   [&](const link::SendAck& a) { send(encode_ack(a, node_)); },
                    [&](const link::BeginSnapshot& a) { handle(a); },
                    [&](const link::LoadSnapshot& a) { handle(a); },
                    [&](const link::AbortSnapshot&) { drop_snapshot(); },

@@ -59,6 +59,8 @@ Result<> Failover::begin(const Request& request, bool is_primary, const View& no
   }
   request_ = request;
   say(fmt::format("FAILOVER begins to hand the primary role to {}.", target_name()), out);
+  if (awaits_readiness(all))
+    say("The handover waits until the replica has built its search indexes.", out);
   state_ = State::waiting_for_sync;
   wanted_.reset();
   is_paused_ = was_asked_ = false;
@@ -104,9 +106,10 @@ void Failover::tick(const View& node, Instant now, Actions& out) {
     abort("this server could not connect to it, or could not log in with masterauth", now, out);
 }
 
-const Replica* Failover::successor(const Replicas& all, std::int64_t wanted) const {
+const Replica* Failover::successor(const Replicas& all, std::int64_t wanted,
+                                   bool must_be_ready) const {
   for (const Replica& replica : all)
-    if (replica.is_online && replica.acked >= wanted &&
+    if (replica.is_online && replica.acked >= wanted && !(must_be_ready && replica.is_unready) &&
         (!request_.target || find(all, *request_.target) == &replica))
       return &replica;
   return nullptr;
@@ -116,7 +119,9 @@ const Replica* Failover::successor(const Replicas& all, std::int64_t wanted) con
 // and not a second old.
 void Failover::pause_when_near(const View& node, Instant now, Actions& out) {
   if (is_paused_) return;
-  if (now < pause_at_ && successor(node.replicas, node.log_end - kNearBytes) == nullptr) {
+  // That can take minutes, so the acknowledgements of each second suffice.
+  if (awaits_readiness(node.replicas)) return;
+  if (now < pause_at_ && successor(node.replicas, node.log_end - kNearBytes, true) == nullptr) {
     out.emplace_back(RequestAcks{});
     return;
   }
@@ -131,11 +136,16 @@ void Failover::pause(Instant now, Actions& out) {
 
 void Failover::look_for_successor(const View& node, Instant now, Actions& out) {
   if (state_ != State::waiting_for_sync) return;
-  const Replica* next = wanted_ ? successor(node.replicas, *wanted_) : nullptr;
+  // Paused writers do not wait for a replica that has ceased to be ready.
+  const Replica* next =
+      wanted_ ? successor(node.replicas, *wanted_, has_ready_replica(node.replicas)) : nullptr;
   if (next != nullptr) return hand_over(next->address, now, out);
   if (now >= deadline_) {
     if (!request_.is_forced)
-      return abort("no suitable replica caught up within the timeout", now, out);
+      return abort(awaits_readiness(node.replicas)
+                       ? "the replica is still building its search indexes"
+                       : "no suitable replica caught up within the timeout",
+                   now, out);
     say(fmt::format("Replica {} has not caught up within the timeout. Handing over anyway, because "
                     "of FORCE.",
                     target_name()),

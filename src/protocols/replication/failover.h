@@ -2,7 +2,7 @@
 // are held until the replica has everything and is the primary.
 //
 //   idle --begin()--> waiting_for_sync --a replica has all--> in_progress --it leads--> idle
-//   (writers are paused as soon as a replica is near)
+//   (writers are paused as soon as a replica is ready and near)
 //   waiting_for_sync --time is over--> in_progress if forced, else idle
 //   in_progress --it refuses, or is out of reach--> idle: we are the primary again
 //   any --an election gives this node a role--> idle
@@ -42,6 +42,7 @@ struct Replica {
   Address address;
   std::int64_t acked = 0;
   bool is_online = false;
+  bool is_unready = false;  // it could not serve all that the primary does
 };
 using Replicas = std::vector<Replica>;
 struct View {  // of the node, when it tells or asks us anything
@@ -95,7 +96,14 @@ class Failover {
  private:
   class Invariants;
 
-  const failover::Replica* successor(const failover::Replicas& all, std::int64_t wanted) const;
+  const failover::Replica* successor(const failover::Replicas& all, std::int64_t wanted,
+                                     bool must_be_ready) const;
+  bool has_ready_replica(const failover::Replicas& all) const {
+    return successor(all, INT64_MIN, true) != nullptr;
+  }
+  bool awaits_readiness(const failover::Replicas& all) const {
+    return !has_ready_replica(all) && successor(all, INT64_MIN, false) != nullptr;
+  }
   void look_for_successor(const failover::View& node, Instant now, failover::Actions& out);
   void pause_when_near(const failover::View& node, Instant now, failover::Actions& out);
   void hand_over(const Address& target, Instant now, failover::Actions& out);

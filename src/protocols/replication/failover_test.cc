@@ -83,6 +83,30 @@ TEST_F(FailoverTest, holds_writers_and_then_hands_over_to_a_replica_that_has_eve
   EXPECT_EQ(failover.state(), State::idle);
 }
 
+TEST_F(FailoverTest, holds_no_writers_while_the_target_cannot_search) {
+  replicas[1] = {kSecond, 100, true, true};
+  ASSERT_EQ(begin({.target = kSecond, .timeout = 60s}), "");
+  EXPECT_TRUE(said("search indexes"));
+  after(50s);
+  EXPECT_TRUE(actions.empty());
+  after(10s);
+  EXPECT_TRUE(said("still building"));
+  ASSERT_EQ(begin({.target = kSecond, .is_forced = true, .timeout = 1s}), "");
+  after(1s);
+  EXPECT_NE(find<Follow>(), nullptr);
+}
+
+TEST_F(FailoverTest, prefers_a_replica_that_can_search) {
+  replicas[0] = {kFirst, 100, true, true};
+  ASSERT_EQ(begin({}), "");
+  after(WritesPaused{});
+  EXPECT_EQ(find<Follow>(), nullptr);
+  replicas[1].acked = 100;
+  after(AcksMoved{});
+  ASSERT_NE(find<Follow>(), nullptr);
+  EXPECT_EQ(find<Follow>()->target, kSecond);
+}
+
 TEST_F(FailoverTest, waits_for_the_target_though_another_has_all) {
   EXPECT_EQ(begin({.target = kFirst}), "");
   replicas[1].acked = 100;

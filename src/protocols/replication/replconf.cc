@@ -96,7 +96,10 @@ ReplConfOutcome read_ack(const std::vector<std::string>& words, std::size_t at) 
   outcome.ack.offset = *offset;
   if (words.size() > at + 3 && equals_ignoring_case(words[at + 2], "fack"))
     outcome.ack.fsynced = parse_offset(words[at + 3]);
-  outcome.ack.never_leads = words[words.size() - 2] == kNeverLeads && words.back() == "1";
+  for (std::size_t i = at + 2; i < words.size(); i += 2) {
+    outcome.ack.never_leads |= words[i] == kNeverLeads && words[i + 1] == "1";
+    outcome.ack.is_indexing |= words[i] == kIsIndexing && words[i + 1] == "1";
+  }
   return outcome;
 }
 

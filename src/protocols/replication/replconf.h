@@ -71,11 +71,14 @@ struct ReplicaProfile {
 // A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
 // Redis, Valkey and earlier versions of Banyan ignore those two words.
 inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
+// The same for one that cannot search yet. It stands before the other word, which Banyan 0.4 finds
+// only at the end.
+inline constexpr std::string_view kIsIndexing = "banyan-indexing";
 
 struct Ack {
   std::int64_t offset = 0;
   std::optional<std::int64_t> fsynced;
-  bool never_leads = false;
+  bool never_leads = false, is_indexing = false;
 };
 
 struct ReplConfOutcome {

@@ -162,6 +162,7 @@ void ReplicaFeed::on_ack(const Ack& ack, std::int64_t log_offset, Instant now, A
   ack_time_ = now;
   if (state_ == State::rdb_transmitted) start_stream(now, out);
   never_leads_ = ack.never_leads;
+  is_indexing_ = ack.is_indexing;
   if (state_ != State::online) return;
   // No replica can have applied what was not written yet. If we believed it, WAIT would count
   // copies that do not exist.

@@ -156,6 +156,7 @@ class ReplicaFeed {
   // Whether it has what it has acknowledged.
   bool has_copy() const { return state_ == State::online && has_acked_ && !in_doubt_; }
   bool never_leads() const { return never_leads_; }
+  bool is_indexing() const { return is_indexing_; }
   // Whether a failover could promote it with that copy.
   bool could_lead() const { return is_server() && has_copy() && !never_leads_; }
   // "10.0.0.7:6379", as log lines name it.
@@ -198,7 +199,7 @@ class ReplicaFeed {
   std::int64_t stream_from_ = 0;
   std::int64_t acked_ = 0;
   bool has_acked_ = false;
-  bool never_leads_ = false;
+  bool never_leads_ = false, is_indexing_ = false;
   std::int64_t fsynced_ = 0;
   Instant ack_time_{};
   Instant keep_alive_time_{};

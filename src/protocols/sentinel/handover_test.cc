@@ -27,6 +27,15 @@ TEST_F(CoordinatedFailover, the_clients_of_the_old_primary_are_disconnected_a_mo
   EXPECT_TRUE(was_sent("p", "CLIENT KILL TYPE normal"));
 }
 
+TEST_F(CoordinatedFailover, a_replica_that_can_search_goes_before_a_better_priority) {
+  servers["r1"].priority = 1;
+  servers["r1"].more = "reads_refusal:INDEXING This server cannot search\r\n";
+  run_for(5s);
+  ASSERT_TRUE(hand_over());
+  run_for(500ms);
+  EXPECT_TRUE(was_sent("p", "FAILOVER TO r2"));
+}
+
 TEST_F(CoordinatedFailover, the_primary_is_told_the_name_by_which_it_knows_the_replica) {
   ips["r1"] = "10.0.0.2";
   servers["r2"].priority = 0;
