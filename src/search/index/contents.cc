@@ -51,27 +51,22 @@ void Contents::enter(Dictionary& dictionary, const Edit& edit, const Terms& all,
   }
 }
 
-// The terms of a long text would push each other out of the caches.
 void Contents::prefetch(DocId doc, Forecast& edit, Reading& reading, int step) const {
-  const Terms::Range& range = edit.terms;
-  constexpr std::size_t kTermsMax = 2048;
-  const auto fetch = [&](const Dictionary& dictionary, std::span<Terms::Term> terms, int level) {
-    for (Terms::Term& term : terms.first(std::min(terms.size(), kTermsMax)))
-      dictionary.prefetch(term.probe, doc, level);
-  };
   const FieldType type = definition_->fields[edit.field].type;
-  if (type == FieldType::text && step == 0) {
-    words_.prefetch(), stems_.prefetch();
-  } else if (type == FieldType::text) {
-    fetch(words_, reading.terms().words(range), step - 1);
-    fetch(stems_, reading.terms().stems(range), step - 1);
-  } else if (step == 0) {
-    prefetch_line(&fields_[edit.field]);
-  } else if (const OfField& its = *fields_[edit.field]; type == FieldType::tag) {
-    step == 1 ? its.tags.prefetch() : fetch(its.tags, reading.terms().words(range), step - 2);
-  } else if (type != FieldType::vector) {
-    its.numbers.prefetch(doc, reading.values()[edit.field].values, step - 1, edit.place);
-  }
+  if (step == 0) return prefetch_line(&fields_[edit.field]);
+  const OfField& its = *fields_[edit.field];
+  if (type == FieldType::vector) return;
+  if (type > FieldType::tag)
+    return its.numbers.prefetch(doc, reading.values()[edit.field].values, step - 1, edit.place);
+  const Dictionary& words = type == FieldType::tag ? its.tags : words_;
+  if (step == 1) return words.prefetch(), type == FieldType::text ? stems_.prefetch() : void();
+  // The terms of a long text would push each other out of the caches.
+  constexpr std::size_t kTermsMax = 2048;
+  if (edit.terms.end - edit.terms.first > kTermsMax) return;
+  for (Terms::Term& term : reading.terms().words(edit.terms))
+    words.prefetch(term.probe, doc, step - 2);
+  for (Terms::Term& term : reading.terms().stems(edit.terms))
+    stems_.prefetch(term.probe, doc, step - 2);
 }
 
 void Contents::clear_window(DocId number) {

@@ -38,7 +38,8 @@ class Contents {
     Terms::Range terms;
     const void* place = nullptr;  // see Numbers::prefetch()
   };
-  // See Index::prefetch().
+  // See Index::prefetch(). The first steps fetch only what all documents share.
+  static constexpr int kSharedSteps = 2;
   void prefetch(DocId doc, Forecast& edit, Reading& reading, int step) const;
   static constexpr std::size_t kHeadBytes = 32;  // every edit reads so much of the object
   void clear_window(DocId number);

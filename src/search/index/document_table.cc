@@ -7,7 +7,7 @@ namespace banyan::search {
 void DocumentTable::prefetch(std::uint64_t hash, int step, DocId& doc) const {
   if (step == 0) return slots_.of(hash).prefetch(hash), prefetch_line(pages_.data());
   if (step == 1) doc = slots_.of(hash).find(hash, [](DocId) { return true; }).value_or(first_free_);
-  const Page* const page = step <= 3 && doc < end() ? pages_[doc / kWindowSize].get() : nullptr;
+  const Page* const page = doc < end() ? pages_[doc / kWindowSize].get() : nullptr;
   const DocId offset = doc % kWindowSize;
   if (page == nullptr) return;
   if (step == 1) {

@@ -45,6 +45,7 @@ class DocumentTable {
   }
   // Each step fetches one more level of what find() and add() will read. From the second on, `doc`
   // is the number that the key probably has or will get.
+  static constexpr int kPrefetchSteps = 4;
   void prefetch(std::uint64_t hash, int step, DocId& doc) const;
   DocId add(Bytes key, std::uint64_t hash);
   // Returns true if the document was the last of its window. Requires: it is not live.

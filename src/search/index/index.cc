@@ -42,8 +42,9 @@ void Index::prefetch() const {
     prefetch_line(at);
 }
 
-void Index::prefetch(Update& update, int step) const {
-  documents_.prefetch(update.key.hash, step, update.doc);
+void Index::prefetch(Update& update, int step, bool follows_own_update) const {
+  if (step < DocumentTable::kPrefetchSteps) documents_.prefetch(update.key.hash, step, update.doc);
+  if (follows_own_update && step < Contents::kSharedSteps) return;
   for (Contents::Forecast& edit : update.edits)
     contents_.prefetch(update.doc, edit, edit.adds ? update.present : update.old, step);
 }

@@ -74,8 +74,8 @@ class Index {
   // The first function fetches the object itself, and needs no lock. Each step of the second
   // fetches one more level of what update() will read.
   void prefetch() const;
-  static constexpr int kPrefetchSteps = 6;
-  void prefetch(Update& update, int step) const;
+  static constexpr int kPrefetchSteps = 7;
+  void prefetch(Update& update, int step, bool follows_own_update) const;
   // Returns the work (rows/pipeline.h) of indexing a capture of this size.
   static std::int64_t work_of(std::size_t bytes) {
     return 200 + 10 * static_cast<std::int64_t>(bytes);

@@ -69,11 +69,23 @@ std::optional<double> parse_place(Bytes text) {
   return collections::geo::score_of({*longitude, *latitude});
 }
 
+// Most stored numbers are small integers, which are several times faster to read.
+std::optional<double> parse_stored_number(Bytes text) {
+  constexpr std::size_t kExactDigits = 15;
+  if (text.empty() || text.size() > kExactDigits) return parse_double(text);
+  std::int64_t integer = 0;
+  for (const char digit : text) {
+    if (digit < '0' || digit > '9') return parse_double(text);
+    integer = 10 * integer + (digit - '0');
+  }
+  return static_cast<double>(integer);
+}
+
 // These two functions return false if the value does not suit the type.
 bool capture_text(Bytes text, FieldType type, std::string& out) {
   if (type <= FieldType::tag) return pack_text(out, text), true;
   const std::optional<double> number =
-      type == FieldType::geo ? parse_place(text) : parse_double(text);
+      type == FieldType::geo ? parse_place(text) : parse_stored_number(text);
   if (number) pack_fixed(out, *number);
   return number.has_value();
 }

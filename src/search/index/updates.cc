@@ -3,7 +3,7 @@
 namespace banyan::search {
 
 Update& Updates::open(Index& index, const store::Key& key, const store::Entry* entry, UnixMs now) {
-  index.prefetch();
+  if (size_ == 0 || all_[size_ - 1]->index != &index) index.prefetch();
   if (size_ == all_.size()) all_.push_back(std::make_unique<Update>(analyser_));
   Update& update = *all_[size_++];
   update.index = &index;
@@ -47,9 +47,12 @@ std::int64_t Updates::add_unchanged(Index& index, const store::Key& key, const s
 }
 
 void Updates::prefetch() {
-  for (int step = 0; step < Index::kPrefetchSteps; ++step)
+  for (int step = 0; step < Index::kPrefetchSteps; ++step) {
+    const Index* previous = nullptr;
     for (const std::unique_ptr<Update>& update : std::span(all_).first(size_))
-      update->index->prefetch(*update, step);
+      update->index->prefetch(*update, step,
+                              std::exchange(previous, update->index) == update->index);
+  }
 }
 
 void Updates::clear() {
