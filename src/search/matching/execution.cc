@@ -43,7 +43,7 @@ Result<> Execution::run_on_keys(Indexes& indexes, Index& index, const Scope& sco
     indexes.scan_for(index, now, work);
     return {};
   }
-  if (phase_ == Phase::matching && (slots() & ~scope.slots).any()) {
+  if (phase_ == Phase::matching && scope.slot_count != 0 && (slots() & ~scope.slots).any()) {
     visibility_.scope.slots &= scope.slots;
     has_lost_slots_ = true;
   }

@@ -19,6 +19,7 @@ Loader::Loader(const Indexes& indexes, const Index& index,
   sources_.reserve(loads_.size());
   bool reads_entry = false;
   for (const Load& load : loads_) {
+    width_ = std::max(width_, load.slot + 1);
     sources_.emplace_back(load.path, index.definition().is_json);
     reads_entry |= load.kind != Load::Kind::key && load.kind != Load::Kind::score;
     work_ += load.kind == Load::Kind::distance ? bound_->measures[load.distance].work_of_distance()
@@ -29,14 +30,16 @@ Loader::Loader(const Indexes& indexes, const Index& index,
 
 void Loader::fill(Row& row, DocId doc, double distance, UnixMs now,
                   const store::Entry* entry) const {
-  row.clear();
+  row.resize(width_);
+  for (Value& value : row) value.kind = Value::Kind::missing, value.number = 0, value.text.clear();
   if (const double number = sorted_by_ ? sorted_by_->first_of(doc) : NAN; !std::isnan(number))
     set_cell(row, kSortSlot, Value::of_number(number));
   for (std::size_t i = 0; i < loads_.size(); ++i) {
     const Load& load = loads_[i];
     const Bytes key = index_.documents().at(doc).key();
     if (load.kind == Load::Kind::key) {
-      set_cell(row, load.slot, Value::of_text(std::string(key)));
+      row[load.slot].kind = Value::Kind::text;
+      row[load.slot].text.assign(key);
     } else if (load.kind == Load::Kind::distance) {
       const double its = load.distance == 0 && !std::isnan(distance)
                              ? distance
@@ -45,14 +48,15 @@ void Loader::fill(Row& row, DocId doc, double distance, UnixMs now,
     } else if (load.kind != Load::Kind::score) {
       if (entry == nullptr) entry = indexes_.entry_of(key);
       CHECK(entry != nullptr);
-      set_cell(row, load.slot, sources_[i].load(load, *entry, now));
+      row[load.slot] = sources_[i].load(load, *entry, now);
     }
   }
 }
 
 void Loader::set_scores(Row& row, double score) const {
   for (const Load& load : loads_)
-    if (load.kind == Load::Kind::score) set_cell(row, load.slot, Value::of_number(score));
+    if (load.kind == Load::Kind::score)
+      row[load.slot].kind = Value::Kind::number, row[load.slot].number = score;
 }
 
 DocId FrozenRows::take_next() {

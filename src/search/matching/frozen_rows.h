@@ -45,6 +45,7 @@ class Loader {
   std::vector<Load> loads_;
   const Numbers* sorted_by_;
   std::vector<Source> sources_;
+  std::size_t width_ = 0;  // of a row
   std::int64_t work_ = 5;
 };
 

@@ -1,5 +1,5 @@
 // DocumentSet: any set of documents. It takes a bit for each document of a window in which it has
-// some but not all.
+// several but not all.
 //
 // Threads   None.
 #pragma once
@@ -15,7 +15,8 @@ class DocumentSet {
   bool has(DocId doc) const {
     if (doc / kWindowSize >= parts_.size()) return false;
     const Part& part = parts_[doc / kWindowSize];
-    return part.members == nullptr ? part.count != 0 : part.members->has(doc % kWindowSize);
+    if (part.members != nullptr) return part.members->has(doc % kWindowSize);
+    return part.count == 1 ? part.only == doc % kWindowSize : part.count != 0;
   }
   std::size_t size() const { return size_; }
   // Returns the first member from `doc` on, or kNoDoc.
@@ -36,9 +37,10 @@ class DocumentSet {
 
  private:
   struct Part {
-    std::unique_ptr<Window> members;  // null if it has none or all
-    DocId count = 0;
+    std::unique_ptr<Window> members;  // may be null if it has none, one or all
+    DocId count = 0, only = 0;
   };
+  Part& part_of(DocId number);
   Window& open(DocId number);
   void count(DocId number, std::int64_t more);
 

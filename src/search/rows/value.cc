@@ -12,6 +12,13 @@ namespace {
 // The packed kind of a number with a text. Version 0.4.0 cannot read it.
 constexpr std::uint64_t kSpelledNumber = 5;
 
+void pack_kind_and_text(std::string& out, Value::Kind kind, Bytes text) {
+  const char head[] = {static_cast<char>(kind), static_cast<char>(text.size())};
+  if (text.size() < 128) return (void)out.append(head, sizeof head).append(text);
+  out += head[0];
+  pack_text(out, text);
+}
+
 }  // namespace
 
 Value Value::of_stored_number(double number, const std::function<std::string()>& spelling) {
@@ -48,10 +55,7 @@ void Value::add(const Value& item) {
   }
 }
 
-void Value::add_text(Bytes item) {
-  pack_number(text, std::to_underlying(Kind::text));
-  pack_text(text, item);
-}
+void Value::add_text(Bytes item) { pack_kind_and_text(text, Kind::text, item); }
 
 std::vector<Value> Value::items() const {
   std::vector<Value> all;
@@ -60,10 +64,11 @@ std::vector<Value> Value::items() const {
 }
 
 void Value::pack(std::string& out) const {
+  if (kind >= Kind::text) return pack_kind_and_text(out, kind, text);
   const bool is_spelled = is(Kind::number) && !text.empty();
   pack_number(out, is_spelled ? kSpelledNumber : std::to_underlying(kind));
   if (is(Kind::number)) pack_fixed(out, number == 0 ? 0.0 : number);  // -0 groups with 0
-  if (kind >= Kind::text || is_spelled) pack_text(out, text);
+  if (is_spelled) pack_text(out, text);
 }
 
 void Value::unpack(Unpacker& in, Kind last_kind) {
@@ -71,7 +76,8 @@ void Value::unpack(Unpacker& in, Kind last_kind) {
   kind = code == kSpelledNumber ? Kind::number : static_cast<Kind>(code);
   if (kind > last_kind) in.spoil();
   number = is(Kind::number) ? in.fixed<double>() : 0;
-  text = code >= std::to_underlying(Kind::text) ? in.text() : "";
+  text.clear();
+  if (code >= std::to_underlying(Kind::text)) text.append(in.text());
 }
 
 void Value::write(resp::ReplyWriter& reply) const {
