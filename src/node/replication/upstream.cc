@@ -14,6 +14,8 @@ namespace link = replication::link;
 namespace {
 // A replica that lags reads this much at once. Its clients wait while it applies that.
 constexpr std::size_t kLargeReadBytes = 512UL * 1024;
+// Changing an indexed key can take a hundred times as long as an ordinary write.
+constexpr std::size_t kIndexedReadBytes = 4UL * 1024;
 
 // Such a replica does not count for the primary-max-lag of its primary.
 bool never_leads(Node& node) {
@@ -214,6 +216,7 @@ void Upstream::read_rest() {
 bool Upstream::read_more() {
   std::span<char> room = worker_.read_buffer();
   if (!large_buffer_.empty() && may_apply_in_parallel()) room = large_buffer_;
+  if (writes_indexed_keys_) room = room.first(kIndexedReadBytes);
   if (payload_)
     room = room.first(
         std::min(room.size(), static_cast<std::size_t>(loading_.loading_events_interval_bytes)));
@@ -231,6 +234,7 @@ bool Upstream::read_more() {
   if (!is_compressed_) bytes_in_ += got.count;
   session_.last_used = worker_.loop().now();
   consume(Bytes(room.data(), got.count));
+  writes_indexed_keys_ = !payload_ && node_.search().has_seen_writes();
   return true;
 }
 

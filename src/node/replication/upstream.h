@@ -197,8 +197,9 @@ class Upstream final : private StreamHandler {
   const config::Replication& settings_;
   DroppedWrites& dropped_;
   ParallelWrites parallel_;
-  std::vector<char> large_buffer_;  // to read enough of the stream for a parallel run
-  bool has_read_much_ = false;      // since the last tick
+  std::vector<char> large_buffer_;    // to read enough of the stream for a parallel run
+  bool has_read_much_ = false;        // since the last tick
+  bool writes_indexed_keys_ = false;  // the last read has done so
   std::uint64_t errors_ = 0;
 };
 

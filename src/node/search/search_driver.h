@@ -74,6 +74,9 @@ class SearchDriver {
            do_work(worker);
   }
 
+  // Whether an indexed key has changed since the last turn of any worker.
+  bool has_seen_writes() const { return has_work_.load(); }
+
   search::Cursors& cursors() { return cursors_; }  // any thread
   // These two belong to the main worker.
   ShardLinks& links() { return links_; }
