@@ -20,7 +20,7 @@ namespace {
 
 using resp::Value;
 
-constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2};
+constexpr resp::Limits kLimitsOfBatch{.bulk_max = SIZE_MAX / 2};
 
 // The target has the index, the field or the alias already, or has already lost it.
 bool had_nothing_to_define(std::span<const Bytes> words, const Value& error) {
@@ -221,7 +221,7 @@ bool RedisBatch::leave_out_indexes(std::size_t refused) {
   Bytes database;
   for (Bytes rest = commands_.bytes; !rest.empty(); rest.remove_prefix(parser.consumed())) {
     words.clear();
-    CHECK(parser.parse(rest, kLimits, words) == resp::RequestParser::Outcome::command);
+    CHECK(parser.parse(rest, kLimitsOfBatch, words) == resp::RequestParser::Outcome::command);
     if (words[0] == "SELECT") database = words[1];
     const bool is_left_out = !resp::index_command_of(words).empty();
     if (kept.count == refused && !is_left_out) return false;
@@ -280,7 +280,7 @@ void RedisBatch::trace(Outcome outcome, std::span<const Value> results, Findings
   auto own = own_.begin();
   for (std::uint32_t at = 0; at < commands_.count; ++at) {
     words.clear();
-    const auto parsed = parser.parse(rest, kLimits, words);
+    const auto parsed = parser.parse(rest, kLimitsOfBatch, words);
     CHECK(parsed == resp::RequestParser::Outcome::command);
     rest.remove_prefix(parser.consumed());
     const bool has_failed = outcome == Outcome::known && results[at].is_error() &&

@@ -10,7 +10,7 @@ from lib.counting import CountingWriter
 from lib.nodes import ROOT, Nodes, Skip, server_path
 from lib.ports import free_ports
 from lib.resp import Client, ReplyError, info
-from lib.search import SearchingWriter, fill_with_texts
+from lib.search import SearchingWriter, fill_with_texts, is_rewritten
 from lib.tls import Certificates
 from lib.wait import wait_until
 
@@ -224,22 +224,15 @@ test_a_leader_that_is_told_to_end_costs_the_clients_of_a_proxy_no_error.limit_s 
 
 
 def test_a_rolling_restart_fails_no_search(nodes: Nodes):
-    def is_rewritten(unit: Unit) -> bool:
-        facts = shop.call(unit, "INFO")
-        if facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0":
-            if int(facts["aof_base_size"]) > 0.9 * int(facts["aof_current_size"]):
-                return True
-            shop.call(unit, "BGREWRITEAOF")
-        return False
-
     # A query that had to wait for the whole index would run out of time.
     with Shop(nodes, copies=2, proxies=2, settings={"search-timeout": 500}) as shop:
         shop.roll_out()
         with shop.connect(shop.primary().machine.name, shop.port) as client:
             fill_with_texts(client, 4000)
             assert client.call("WAIT", 1, 15_000) == 1
-        for unit in shop.servers():  # a server that replays commands indexes them as it loads
-            wait_until(lambda unit=unit: is_rewritten(unit), "the file is rewritten", 60)
+        for unit in shop.servers():
+            with shop.connect(unit.machine.name, shop.port, "banyan") as client:
+                wait_until(lambda client=client: is_rewritten(client), "the file is rewritten", 60)
         with shop.writer(SearchingWriter) as searcher:
             shop.restart()
         check_writes(searcher)

@@ -4,7 +4,7 @@ from typing import Any
 
 from .counting import CountingWriter
 from .nodes import Node
-from .resp import Client, ReplyError
+from .resp import Client, ReplyError, info
 from .wait import wait_until
 
 CREATE = ("FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "text", "TEXT", "kind", "TAG",
@@ -51,6 +51,16 @@ def fill_with_texts(client: Client, count: int) -> None:
         client.pipeline([("HSET", f"item:{number}", "number", number, "text",
                           " ".join(f"w{number * word % 99_991}ing" for word in range(300)))
                          for number in range(first, first + 200)])
+
+
+def is_rewritten(client: Client) -> bool:
+    """Begins a rewrite if one is needed. A server that replays commands indexes as it loads."""
+    facts = info(client, "persistence")
+    if facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0":
+        if int(facts["aof_base_size"]) > 0.9 * int(facts["aof_current_size"]):
+            return True
+        client.call("BGREWRITEAOF")
+    return False
 
 
 class SearchingWriter(CountingWriter):

@@ -16,6 +16,7 @@ from lib import peers
 from lib.machine import PACKAGES, fenced
 from lib.nodes import ROOT, Nodes, server_path
 from lib.resp import Client, ReplyError, info
+from lib.search import SearchingWriter, fill_with_texts, is_rewritten
 from lib.tls import Certificates
 
 
@@ -185,6 +186,23 @@ def test_clients_of_a_group_notice_no_operation(nodes: Nodes):
             kubernetes.kubectl(f"delete pod {old}")
             group.wait(lambda: primaries(group) not in ([], [old]), "another primary", 30)
             assert writer.lost() == []
+
+
+@proof(limit_s=900)
+def test_an_update_fails_no_search(nodes: Nodes):
+    with started(nodes) as kubernetes:
+        install_operator(kubernetes, PACKAGES)
+        # A query that had to wait for the whole index would run out of time.
+        shop = Banyan(kubernetes, "shop").create(
+            copies=2, proxies=2, memory="1Gi", settings={"search-timeout": 500}).wait_ready()
+        with shop.connect(shop.address(), shop.password()) as client:
+            fill_with_texts(client, 15_000)
+        for pod in shop.pods("server").values():
+            with shop.connect(pod["status"]["podIP"], "banyan", shop.password("internal")) as its:
+                shop.wait(lambda its=its: is_rewritten(its), "the file is rewritten")
+        with shop.writer(SearchingWriter) as searcher:
+            update(shop)
+        assert searcher.errors == [] and searcher.acknowledged and searcher.lost() == []
 
 
 class PrimaryWatch(threading.Thread):

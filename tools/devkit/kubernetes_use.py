@@ -105,7 +105,7 @@ class Banyan:
             raise
         return client
 
-    def writer(self) -> CountingWriter:
+    def writer(self, kind: type[CountingWriter] = CountingWriter) -> CountingWriter:
         """It writes through the Service, and logs in with `known_password`."""
         host, self.known_password = self.address(), self.password()
 
@@ -116,7 +116,7 @@ class Banyan:
             with connect():
                 return True
         self.wait(answers, "the Service answers", 60)
-        return CountingWriter(connect)
+        return kind(connect)
 
     def drain(self, pod: str) -> None:
         """Drains the only node of one pod. The node then takes pods again, or none could return."""
