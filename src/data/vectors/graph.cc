@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kNodesOfJob = 32, kNodesOfPiece = 512;
 constexpr std::int64_t kTidyingOfJob = 100'000, kTidyingAtOnce = 5000;
-constexpr std::size_t kErasedAfterJob = 4096, kErasedAtOnce = 256;
+constexpr std::size_t kErasedAfterJob = 4096, kErasedAtOnce = 256, kRenewedAfterJob = 8192;
 // A sweep reads every list of links, so it begins only when one node in so many is dead.
 constexpr std::size_t kNodesForEachDead = 32;
 
@@ -72,6 +72,7 @@ void Graph::clear() {
     *list = std::vector<NodeId>();
   is_linked_ = std::vector<bool>();
   live_ = linked_ = doomed_ = 0;
+  renewal_ = Renewal::none;
 }
 
 void Graph::mark_linked(NodeId node) {
@@ -134,6 +135,7 @@ std::string Graph::save_piece(Saving& saving) const {
   if (saving.next == 0) saving.borrowed = loaded_pieces_;
   if (saving.borrowed != nullptr)
     return saving.next < saving.borrowed->size() ? (*saving.borrowed)[saving.next++] : "";
+  if (renewal_ == Renewal::unlinking) return "";
   std::vector<NodeId> some;
   for (; saving.next < is_linked_.size() && some.size() < kNodesOfPiece; ++saving.next)
     if (const auto node = static_cast<NodeId>(saving.next);
@@ -160,18 +162,34 @@ void Graph::take_results(std::size_t erased_max) {
   if (loose_.empty()) loose_ = std::vector<NodeId>();
 }
 
-void Graph::start_anew() {
-  for (NodeId node = 0; node < is_linked_.size(); ++node) {
-    if (!is_linked_[node]) continue;
-    is_linked_[node] = false;
-    nodes_.head(node).incoming = 0;
-    for (unsigned level = 0; level <= nodes_.head(node).level; ++level)
-      std::ranges::fill(nodes_.list(node, level), kNoNode);
-    nodes_.is_live(node) ? let_wait(node) : loose_.push_back(node);
+// Searches need the links until all live nodes wait. Afterwards nothing reads them.
+void Graph::start_anew(std::size_t visits) {
+  for (; renewal_ == Renewal::waiting && visits > 0; --visits) {
+    if (const NodeId node = next_renewed_++; node < is_linked_.size()) {
+      if (is_linked_[node] && nodes_.is_live(node)) let_wait(node);
+      continue;
+    }
+    renewal_ = Renewal::unlinking;
+    next_renewed_ = 0;
+    doomed_ += std::exchange(dead_, {}).size();
+    linker_.forget_all();
   }
-  dead_ = std::vector<NodeId>();
-  linked_ = doomed_ = 0;
-  linker_.forget_all();
+  for (; renewal_ == Renewal::unlinking && visits > 0; --visits) {
+    const NodeId node = next_renewed_++;
+    if (node >= is_linked_.size()) {
+      renewal_ = Renewal::none;
+      dead_ = std::vector<NodeId>();
+      linked_ = doomed_ = 0;
+    } else if (is_linked_[node]) {
+      is_linked_[node] = false;
+      nodes_.head(node).incoming = 0;
+      for (unsigned level = 0; level <= nodes_.head(node).level; ++level)
+        std::ranges::fill(nodes_.list(node, level), kNoNode);
+      if (nodes_.is_live(node)) continue;
+      loose_.push_back(node);
+      doomed_ -= std::min<std::size_t>(doomed_, 1);
+    }
+  }
 }
 
 bool Graph::is_sweep_due() const {
@@ -179,8 +197,13 @@ bool Graph::is_sweep_due() const {
 }
 
 // Returns false if there is nothing to do.
-bool Graph::choose_work(std::size_t count) {
-  if (2 * (dead_.size() + doomed_) > linked_) start_anew();
+bool Graph::choose_work(std::size_t count, std::size_t visits) {
+  if (renewal_ == Renewal::none && 2 * (dead_.size() + doomed_) > linked_) {
+    renewal_ = Renewal::waiting;
+    next_renewed_ = 0;
+  }
+  start_anew(visits);
+  if (renewal_ != Renewal::none) return true;
   if (!linker_.is_tidying() && is_sweep_due()) {
     doomed_ = dead_.size();
     linker_.begin_sweep(std::exchange(dead_, {}));
@@ -203,7 +226,7 @@ Graph::Job Graph::next_job() {
   if (is_loading_ || has_job_.load()) return {};
   if (saved_ == nullptr) {
     take_results(kErasedAfterJob);
-    if (!choose_work(kNodesOfJob)) return {};
+    if (!choose_work(kNodesOfJob, kRenewedAfterJob)) return {};
   }
   for (const NodeId node : batch_) linker_.know(node);
   has_job_.store(true);
@@ -221,7 +244,7 @@ void Graph::run_job() {
 }
 
 void Graph::work_now(std::size_t count, std::size_t width) {
-  if (!choose_work(count)) return;
+  if (!choose_work(count, SIZE_MAX)) return;
   for (const NodeId node : batch_) linker_.know(node);
   linker_.width = width;
   tidy_and_link(kTidyingAtOnce);

@@ -3,8 +3,8 @@
 // How it works  A new node *waits* in a list that every search compares in full, until a job has
 //               linked it. A removed node that has links is *dead*. Searches still pass through it,
 //               until a sweep (linker.h) has removed the links to it. It is then *loose*, and is
-//               erased between two jobs. If more nodes are dead than live, they all become loose at
-//               once, and the live ones wait again.
+//               erased between two jobs. If more nodes are dead than live, the graph *starts anew*:
+//               the live ones wait again, and then all links are removed, some nodes at a time.
 // Invariants    Every live node is linked, or waits, or belongs to the present job. No link leads
 //               to a node that has been erased, except from a loose one.
 // Threads       The owner calls the functions that are not const under an exclusive lock, and the
@@ -79,9 +79,9 @@ class Graph : public std::enable_shared_from_this<Graph> {
   void stop_waiting(NodeId node);
   void mark_linked(NodeId node);
   void take_results(std::size_t erased_max);
-  void start_anew();
+  void start_anew(std::size_t visits);
   bool is_sweep_due() const;
-  bool choose_work(std::size_t count);
+  bool choose_work(std::size_t count, std::size_t visits);
   void tidy_and_link(std::int64_t work_of_tidying);
   void run_job();
 
@@ -94,6 +94,9 @@ class Graph : public std::enable_shared_from_this<Graph> {
   std::vector<NodeId> loose_;    // removed nodes to which no link leads, and which can be erased
   std::vector<bool> is_linked_;  // whether links may lead to the node
   std::size_t linked_ = 0;
+  enum class Renewal : std::uint8_t { none, waiting, unlinking };
+  Renewal renewal_ = Renewal::none;
+  NodeId next_renewed_ = 0;
   std::shared_ptr<const SavedGraph::Pieces> loaded_pieces_;
   std::size_t loaded_bytes_ = 0;
   bool is_loading_ = false;

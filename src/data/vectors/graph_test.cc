@@ -248,6 +248,26 @@ TEST(Graph, removed_nodes_give_their_memory_back_wherever_they_lie) {
   EXPECT_GE(all.recall(), 0.96);
 }
 
+TEST(Graph, a_large_graph_starts_anew_in_steps_between_which_it_answers) {
+  Collection all(4);
+  for (Owner owner = 0; owner < 8400; ++owner) all.put(owner);
+  (void)all.rest();
+  for (Owner owner = 0; owner < 8400; ++owner)
+    if (owner % 40 != 0) all.erase(owner);
+  for (Owner step = 0; step < 4; ++step) {
+    all.graph->next_job()();
+    EXPECT_TRUE(step != 0 || all.graph->entry() != kNoNode);
+    EXPECT_TRUE(step != 1 || all.graph->entry() == kNoNode);
+    all.erase(40 * step), all.erase(8360 - 40 * step), all.put(9000 + step);
+    EXPECT_GE(all.recall(), 0.96) << step;
+  }
+  (void)all.rest();
+  EXPECT_EQ(all.graph->unlinked() + all.graph->passing_bytes(), 0U);
+  while (!all.items.empty()) all.erase(all.items.begin()->first);
+  (void)all.rest();
+  EXPECT_EQ(all.graph->memory_bytes(), 0U);
+}
+
 TEST(Graph, a_saved_graph_is_passing_memory_until_its_links_are_in_place) {
   Collection all(8);
   for (Owner owner = 0; owner < 1200; ++owner) all.put(owner);
