@@ -33,6 +33,11 @@ void Index::extend(std::shared_ptr<const Definition> definition, Extractors& ext
   extractor_ = extractors.of(*definition_);
   contents_.set_definition(extractor_->definition());
   has_graphs_ = std::ranges::any_of(definition_->fields, &Field::has_graph);
+  limit_fields(definition_->fields.size());
+}
+
+void Index::limit_fields(std::size_t count) {
+  field_count_ = count;
   watches_.clear();
 }
 
@@ -51,7 +56,7 @@ void Index::prefetch(Update& update, int step, bool follows_own_update) const {
 
 bool Index::admits(const Update& update, UnixMs as_of) {
   if (!extractor_->passes_filter(*update.entry, as_of)) return false;
-  const std::span<const Captured> values = update.present.values();
+  const std::span<const Captured> values = update.present.values().first(field_count_);
   const auto invalid = std::ranges::find(values, Captured::State::invalid, &Captured::state);
   if (invalid == values.end()) return true;
   const Field& field = definition_->fields[static_cast<std::size_t>(invalid - values.begin())];
@@ -100,17 +105,17 @@ void Index::update(Update& update) {
 // A null pointer means that the document was not live, or is not any more.
 void Index::change(DocId doc, Reading* before, Reading* after) {
   DocumentTable::Document& document = documents_.at(doc);
-  const std::size_t fields = extractor_->definition().fields.size();
   total_length_ -= document.length;
-  for (std::size_t field = 0; field < fields; ++field) {
-    const bool was_indexed = before != nullptr && field < document.fields;
-    if (was_indexed && after != nullptr && before->agrees_with(*after, field)) continue;
-    if (was_indexed) document.length -= contents_.apply({doc, field, false}, *before);
-    if (after != nullptr) document.length += contents_.apply({doc, field, true}, *after);
+  const std::size_t had = before != nullptr ? document.fields : 0;
+  const std::size_t gets = after != nullptr ? field_count_ : 0;
+  for (std::size_t field = 0; field < std::max(had, gets); ++field) {
+    if (field < std::min(had, gets) && before->agrees_with(*after, field)) continue;
+    if (field < had) document.length -= contents_.apply({doc, field, false}, *before);
+    if (field < gets) document.length += contents_.apply({doc, field, true}, *after);
   }
   CHECK(after != nullptr || document.length == 0);
   total_length_ += document.length;
-  document.fields = static_cast<std::uint16_t>(fields);
+  document.fields = static_cast<std::uint16_t>(field_count_);
   documents_.set_live(doc, after != nullptr);
 }
 
@@ -125,7 +130,7 @@ UnixMs Index::forget_deadline(DocId doc) {
 
 bool Index::has(const store::Key& key) const {
   const DocId doc = documents_.find(key.text, key.hash);
-  return doc != kNoDoc && documents_.at(doc).fields == extractor_->definition().fields.size();
+  return doc != kNoDoc && documents_.at(doc).fields == field_count_;
 }
 
 DocId Index::first_due(UnixMs now) const {

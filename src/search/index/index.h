@@ -70,6 +70,9 @@ class Index {
   const std::string& name() const { return name_; }
   bool has_graphs() const { return has_graphs_; }
 
+  // Each later update removes the fields from this number on, or adds them again. All watches end.
+  void limit_fields(std::size_t count);
+
   void update(Update& update);
   // The first function fetches the object itself, and needs no lock. Each step of the second
   // fetches one more level of what update() will read.
@@ -84,7 +87,7 @@ class Index {
   std::int64_t work_of_removal(DocId doc) const {
     return work_of(std::max(captured_size_, 8UZ * documents_.at(doc).length));
   }
-  // Returns whether the key is indexed with all fields.
+  // Returns whether the key is indexed with exactly the fields that an update would give it.
   bool has(const store::Key& key) const;
   // Returns kNoDoc if no document is due.
   DocId first_due(UnixMs now) const;
@@ -137,7 +140,7 @@ class Index {
   mutable std::atomic<bool> may_have_readers_ = false;
   std::shared_ptr<const Extractor> extractor_;
   std::uint64_t total_length_ = 0;
-  std::size_t captured_size_ = 0;
+  std::size_t captured_size_ = 0, field_count_ = 0;
   mutable std::vector<std::weak_ptr<Watch>> watches_;
   std::map<DocId, Deadline> deadlines_;  // only of hashes whose fields expire
   DocumentTable documents_;

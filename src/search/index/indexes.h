@@ -135,6 +135,7 @@ class Indexes final : public store::ValueObserver {
   void settle_locked(const store::LockSet& partitions, UnixMs now);
   void apply_updates();
   void note_scan();
+  bool has_room_for(const Index& failed) const;
   void begin_build(Index& index, Index::Build build);
   void end_build(Index& index);
   void enter(std::unique_ptr<Index>& place, std::unique_ptr<Index> index);

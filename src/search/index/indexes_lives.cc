@@ -79,12 +79,18 @@ Indexes::Gone Indexes::merge(const Catalog& change, const Merging& how) {
   return gone;
 }
 
+// While a scan removes the fields that did not fit, the room counts their memory as free twice.
+bool Indexes::has_room_for(const Index& failed) const {
+  return failed.first_scanned_field == Index::kNotScanned &&
+         host_.find_room().bytes >= failed.build->failure->room_wanted;
+}
+
 bool Indexes::must_tend_failures() const {
   const std::shared_lock lock(mutex_);
   return std::ranges::any_of(unbuilt_, [this](const auto& each) {
     const Index& index = *each.second;
-    return index.has_failed() && ((index.follows_keys && index.usable_fields() == 0) ||
-                                  host_.find_room().bytes >= index.build->failure->room_wanted);
+    return index.has_failed() &&
+           ((index.follows_keys && index.usable_fields() == 0) || has_room_for(index));
   });
 }
 
@@ -96,7 +102,7 @@ Indexes::Gone Indexes::tend_failures(UnixMs now) {
     if (!index->has_failed()) continue;
     Index::Build build = *index->build;
     const bool empties = index->follows_keys && index->usable_fields() == 0;
-    if (!empties && host_.find_room().bytes < build.failure->room_wanted) continue;
+    if (!empties && !has_room_for(*index)) continue;
     std::unique_ptr<Index>& place = by_name_.find(name)->second;
     std::unique_ptr<Index> next = take_out(place);
     if (empties) {
@@ -106,6 +112,7 @@ Indexes::Gone Indexes::tend_failures(UnixMs now) {
     } else {
       build.failure.reset();
       build.follows_load = false;
+      next->limit_fields(next->definition().fields.size());
     }
     next->follows_keys = !empties;
     enter(place, std::move(next));

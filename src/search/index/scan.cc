@@ -27,8 +27,12 @@ void Scan::rewind() {
 
 void Scan::end_pass() {
   for (Index* const index : passing_) {
-    index->build.reset();
     index->first_scanned_field = Index::kNotScanned;
+    if (index->has_failed()) {
+      on_failures_emptied();
+      continue;
+    }
+    index->build.reset();
     ended_.push_back(index);
   }
   passing_ = std::exchange(waiting_, {});
@@ -110,22 +114,31 @@ void Scan::advance(unsigned number, UnixMs now, std::int64_t& work,
 // The index asks for more room than this pass has taken, so that it is not built again and again
 // with the same result.
 void Scan::fail_largest() {
-  const auto bytes_of = [](const Index* index) { return index->figures().memory_bytes(); };
+  const auto bytes_of = [](const Index* index) {
+    return index->has_failed() ? -1 : index->figures().memory_bytes();
+  };
   const auto largest = std::ranges::max_element(passing_, {}, bytes_of);
   Index& index = **largest;
+  if (index.has_failed()) return;
   const auto bytes = static_cast<std::int64_t>(bytes_of(&index));
   const std::int64_t wanted = std::max(bytes, taken_) * 5 / 4 + (1 << 20);
   index.build->allows_queries = false;
-  index.first_scanned_field = Index::kNotScanned;
   index.build->failure = {
       fmt::format("OOM The index '{}' does not fit into the memory of this server, which has "
                   "indexed {:.0f} % of the keys. It tries again when {} are free",
                   index.name().substr(0, 256), 100 * share_of(index), memory_text(wanted)),
       wanted};
   left_ += std::min(bytes, taken_);
-  if (index.usable_fields() == 0) failed_bytes_ += bytes;
   passing_.erase(largest);
   ended_.push_back(&index);
+  if (index.usable_fields() == 0) {
+    failed_bytes_ += bytes;
+    index.first_scanned_field = Index::kNotScanned;
+  } else {
+    failed_bytes_ += std::min(bytes, taken_);
+    index.limit_fields(index.usable_fields());
+    waiting_.push_back(&index);
+  }
 }
 
 double Scan::share_of(const Index& index) const {

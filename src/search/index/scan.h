@@ -10,7 +10,7 @@
 // Threads      As for Indexes (indexes.h), whose mutex the caller holds. Whoever holds the
 //              partition of a lane's table may advance that lane.
 // Failure      If the room does not suffice, the largest index of the pass fails, and the others go
-//              on.
+//              on. If it had complete fields before, the next pass removes its new ones.
 #pragma once
 
 #include <shared_mutex>

@@ -8,12 +8,17 @@
 namespace banyan::search {
 namespace {
 
-// Words without the name of a field do not count, because any text field can have them.
+// Words without the name of a field do not count, because confine_words() deals with them.
 bool names_field_from(const Query& query, std::size_t first) {
   return (query.field && *query.field >= first) ||
          (query.text_fields && (*query.text_fields >> first).any()) ||
          std::ranges::any_of(query.children,
                              [first](const Query& each) { return names_field_from(each, first); });
+}
+
+void confine_words(Query& query, const std::shared_ptr<const FieldSet>& fields) {
+  if (query.text_fields == nullptr && !query.field) query.text_fields = fields;
+  for (Query& child : query.children) confine_words(child, fields);
 }
 
 }  // namespace
@@ -88,6 +93,8 @@ Result<> Execution::begin(const Indexes& indexes, const Index& index, const Scop
     is_usable &= vector.field < usable;
   }
   if (!is_usable && index.build->failure) return fail(Errc::custom, index.build->failure->error);
+  if (usable < definition.fields.size())
+    confine_words(query, std::make_shared<const FieldSet>(~(~FieldSet() << usable)));
   if (is_usable) collect(indexes, index, std::move(query));
   return {};
 }

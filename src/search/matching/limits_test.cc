@@ -122,6 +122,41 @@ TEST(SearchLimits, an_altered_index_answers_at_once_on_its_old_fields) {
   EXPECT_EQ(shard.query({"FT.SEARCH", "i", "@n:[0 3999]"})->total, 4000U);
 }
 
+TEST(SearchLimits, added_fields_that_do_not_fit_are_removed_and_match_nothing) {
+  ShardForTest shard;
+  ASSERT_TRUE(shard.define({"FT.CREATE", "i", "SCHEMA", "n", "NUMERIC"}));
+  for (int n = 0; n < 5000; ++n)
+    shard.send({"HSET", std::to_string(n), "n", "1", "text", fmt::format("common w{}", n)});
+  const auto total = [&](const char* query) {
+    return rows_of(shard.query({"FT.SEARCH", "i", query, "LIMIT", "0", "0"}));
+  };
+  const auto used = [&] {
+    return static_cast<std::int64_t>(shard.indexes().find("i")->figures().memory_bytes());
+  };
+  const auto scan = [&] {
+    for (std::int64_t work = 0; const auto table = shard.indexes().table_to_scan(0);) {
+      shard.indexes().scan_table(0, *table, 0, work = 20'000);
+      if (shard.indexes().is_scanning()) {
+        ASSERT_EQ(total("common"), "0");
+      }
+    }
+  };
+  ASSERT_EQ(total("*"), "5000");
+  const std::int64_t before = used();
+  std::int64_t limit = before + 200'000;
+  shard.find_room = [&] { return Room{limit - used(), 0, used()}; };
+  ASSERT_TRUE(shard.define({"FT.ALTER", "i", "SCHEMA", "ADD", "text", "TEXT"}));
+  scan();
+  shard.send({"HSET", "0", "text", "changed"});
+  EXPECT_TRUE(total("@text:common").starts_with("OOM"));
+  EXPECT_EQ(total("-common @n:[1 1]"), "5000");
+  EXPECT_EQ(shard.indexes().find("i")->figures().terms, 0);
+  EXPECT_FALSE(shard.indexes().must_tend_failures());
+  limit = 30'000'000;
+  (void)shard.indexes().tend_failures(0);
+  EXPECT_EQ(total("@text:common"), "4999");
+}
+
 TEST(SearchLimits, the_prefixes_find_exactly_the_indexes_that_cover_a_key) {
   for (const std::uint64_t seed : seeds_for_test(10)) {
     SCOPED_TRACE(seed);

@@ -2,8 +2,17 @@
 
 #include "base/check.h"
 #include "base/spare_room.h"
+#include "data/encodings/allocation_class.h"
 
 namespace banyan::search {
+namespace {
+
+std::size_t bytes_of_chunk(const std::string& chunk) {
+  constexpr std::size_t kBytesOfListNode = 48;
+  return encodings::allocation_class(chunk.capacity() + 1) + kBytesOfListNode;
+}
+
+}  // namespace
 
 void pack_row(std::string& out, const Row& row) {
   pack_number(out, row.size());
@@ -19,17 +28,17 @@ void PackedRows::push(const Row& row) {
   constexpr std::size_t kFirstBytes = 1000, kChunkBytes = 60'000;
   if (chunks_.empty() || chunks_.back().size() >= kChunkBytes) {
     if (!chunks_.empty()) {
-      bytes_ -= chunks_.back().capacity();
+      bytes_ -= bytes_of_chunk(chunks_.back());
       free_spare_room(chunks_.back());
-      bytes_ += chunks_.back().capacity();
+      bytes_ += bytes_of_chunk(chunks_.back());
     }
     chunks_.emplace_back().reserve(size_ == 0 ? kFirstBytes : kChunkBytes + kChunkBytes / 16);
-    bytes_ += chunks_.back().capacity();
+    bytes_ += bytes_of_chunk(chunks_.back());
   }
   std::string& chunk = chunks_.back();
-  bytes_ -= chunk.capacity();
+  bytes_ -= bytes_of_chunk(chunk);
   pack_row(chunk, row);
-  bytes_ += chunk.capacity();
+  bytes_ += bytes_of_chunk(chunk);
   ++size_;
 }
 
@@ -41,7 +50,7 @@ void PackedRows::pop(Row& row) {
   unpack_row(in, row);
   read_ = chunk.size() - in.rest().size();
   if (!in.is_at_end()) return;
-  bytes_ -= chunk.capacity();
+  bytes_ -= bytes_of_chunk(chunk);
   chunks_.pop_front();
   read_ = 0;
 }
