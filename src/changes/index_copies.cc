@@ -17,13 +17,13 @@ search::Words creation_of(const std::string& name, search::Definition definition
   return words;
 }
 
-// Fields that only one of them has are no conflict, because FT.ALTER adds them.
+// Fields that only the source has are no conflict, because FT.ALTER adds them.
 bool are_in_conflict(search::Definition theirs, const search::Definition& ours) {
   theirs.skips_scan = ours.skips_scan;
   return !theirs.has_options_of(ours) ||
          std::ranges::any_of(theirs.fields, [&](const search::Field& field) {
            const search::Field* const same = ours.find(field.name);
-           return same != nullptr && *same != field;
+           return same == nullptr || *same != field;
          });
 }
 
@@ -37,7 +37,6 @@ void IndexCopies::add(const Command& command, bool is_in_snapshot, RedisBatch& b
   if (!change)
     return owner_.on_difference("the definition of an index cannot be copied: " +
                                 change.error().describe());
-  seen.merge(*change);
   const auto send = [&](const search::Words& words) {
     batch.add_own(command.database, search::views_of(words));
   };
@@ -47,11 +46,14 @@ void IndexCopies::add(const Command& command, bool is_in_snapshot, RedisBatch& b
           fmt::format("the source has dropped the index or alias {}, so the target "
                       "drops it too",
                       resp::quoted(name)));
+      // After a restart, it is unknown which of the two the name was.
+      const search::Catalog::Entry* const before = seen.find(name);
       send({"FT.ALIASDEL", name});  // first, or the next command would drop the index of an alias
-      send({"FT.DROPINDEX", name});
+      if (before == nullptr || !before->target) send({"FT.DROPINDEX", name});
     }
     if (entry.definition == nullptr) continue;
     defined_[{command.database, name}] = entry.definition;
+    send({"FT.ALIASDEL", name});
     send(creation_of(name, *entry.definition, is_in_snapshot));
     if (!is_in_snapshot && entry.alterations == nullptr) continue;
     for (const search::Field& field : entry.definition->fields) {
@@ -62,6 +64,7 @@ void IndexCopies::add(const Command& command, bool is_in_snapshot, RedisBatch& b
   }
   for (const auto& [name, entry] : change->entries())
     if (entry.target) send({"FT.ALIASUPDATE", name, *entry.target});
+  seen.merge(*change);
 }
 
 void IndexCopies::give_up(Bytes refusal) {
@@ -99,9 +102,12 @@ Questions IndexCopies::plan(const Batch& batch, const Replies& replies) const {
     first.add({"SELECT", std::to_string(database)});
     std::set<Bytes> created;
     for (const auto& [name, entry] : theirs->entries()) {
+      const auto ours = batch.defined.find({database, name});
+      if (entry.target && ours != batch.defined.end())
+        owner_.on_notice(fmt::format("the target's alias {} is replaced by an index of the source",
+                                     resp::quoted(name)));
       if (entry.definition == nullptr) continue;
       ++kept;
-      const auto ours = batch.defined.find({database, name});
       const bool is_replaced =
           ours != batch.defined.end() && are_in_conflict(*entry.definition, *ours->second);
       if (!is_replaced && !batch.begins_with_flush) continue;

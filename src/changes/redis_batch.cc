@@ -213,25 +213,61 @@ void RedisBatch::include_large_keys(std::size_t built) {
   }
 }
 
-bool RedisBatch::leave_out_indexes(std::size_t refused) {
+template <class Visit>
+void RedisBatch::for_each_command(const Visit& visit) const {
   resp::RequestParser parser;
+  std::vector<Bytes> words;
+  std::int64_t database = 0;
+  Bytes rest = commands_.bytes;
+  for (std::size_t number = 0; !rest.empty(); ++number, rest.remove_prefix(parser.consumed())) {
+    words.clear();
+    const auto parsed = parser.parse(rest, kLimitsOfBatch, words);
+    CHECK(parsed == resp::RequestParser::Outcome::command);
+    if (words[0] == "SELECT") database = parse_int(words[1]).value_or(0);
+    visit(number, database, words);
+  }
+}
+
+// The numbers of the commands stay. A database that is left without commands is not selected.
+void RedisBatch::replace_index_commands(std::int64_t first_database, std::int64_t home) {
+  const auto stays = [first_database](std::int64_t database, std::span<const Bytes> words) {
+    return words[0] != "SELECT" &&
+           (database < first_database || resp::index_command_of(words).empty());
+  };
+  std::set<std::int64_t> used{home};
+  for_each_command([&](std::size_t, std::int64_t database, std::span<const Bytes> words) {
+    if (stays(database, words)) used.insert(database);
+  });
   Questions kept;
   std::vector<std::size_t> first_bytes;
-  std::vector<Bytes> words;
-  Bytes database;
-  for (Bytes rest = commands_.bytes; !rest.empty(); rest.remove_prefix(parser.consumed())) {
-    words.clear();
-    CHECK(parser.parse(rest, kLimitsOfBatch, words) == resp::RequestParser::Outcome::command);
-    if (words[0] == "SELECT") database = words[1];
-    const bool is_left_out = !resp::index_command_of(words).empty();
-    if (kept.count == refused && !is_left_out) return false;
+  for_each_command([&](std::size_t, std::int64_t database, std::span<const Bytes> words) {
     first_bytes.push_back(kept.bytes.size());
-    is_left_out ? kept.add({"SELECT", database}) : kept.add(words);
-  }
-  if (refused >= kept.count) return false;
+    stays(database, words)
+        ? kept.add(words)
+        : kept.add({"SELECT", std::to_string(used.contains(database) ? database : home)});
+  });
   for (LargeKey& large : large_keys_) large.first_byte = first_bytes[large.first_command];
   commands_ = std::move(kept);
-  return true;
+  last_database_ = *used.rbegin();
+}
+
+bool RedisBatch::leave_out_indexes(std::size_t refused, std::int64_t home) {
+  bool is_about_index = false;
+  for_each_command([&](std::size_t number, std::int64_t, std::span<const Bytes> words) {
+    is_about_index |= number == refused && !resp::index_command_of(words).empty();
+  });
+  if (is_about_index) replace_index_commands(0, home);
+  return is_about_index;
+}
+
+bool RedisBatch::leave_out_last_database(std::int64_t home) {
+  bool has_others = false;
+  for_each_command([&](std::size_t, std::int64_t database, std::span<const Bytes> words) {
+    has_others |=
+        database == last_database_ && words[0] != "SELECT" && resp::index_command_of(words).empty();
+  });
+  if (!has_others) replace_index_commands(last_database_, home);
+  return !has_others;
 }
 
 void RedisBatch::add_value(const Key& key, const Held& held) {

@@ -44,9 +44,11 @@ class RedisBatch {
   void add_own(std::int64_t database, std::initializer_list<Bytes> words) {
     add_own(database, std::span(words.begin(), words.size()));
   }
-  // If the command with this number concerns search indexes, the function replaces all that do by
-  // commands without effect, and returns true.
-  bool leave_out_indexes(std::size_t refused);
+  // These two functions replace commands about search indexes by others without effect, and return
+  // true. The first replaces all if the one with this number is among them. The second replaces
+  // those of the highest database if the batch has no others there.
+  bool leave_out_indexes(std::size_t refused, std::int64_t home);
+  bool leave_out_last_database(std::int64_t home);
 
   const Questions& commands() const { return commands_; }
   std::size_t size() const { return commands_.bytes.size() + held_bytes_; }
@@ -72,6 +74,10 @@ class RedisBatch {
   };
   enum class Outcome : std::uint8_t { known, lost, pending };
 
+  // Calls visit(number, database, words) for each command.
+  template <class Visit>
+  void for_each_command(const Visit& visit) const;
+  void replace_index_commands(std::int64_t first_database, std::int64_t home);
   void select(std::int64_t database);
   void add_probes(std::int64_t database);
   void mark_own(std::uint32_t begin);

@@ -245,6 +245,12 @@ void RedisOutput::on_identified(const Replies& replies) {
 
 void RedisOutput::on_selected(const Replies& replies) {
   const std::int64_t last = pending_->batch.last_database();
+  if (replies.front().is_error() && pending_->batch.leave_out_last_database(home())) {
+    owner_.on_notice(fmt::format(
+        "the search indexes of database {} are not copied, because the target refuses it ({})",
+        last, replies.front().text));
+    return go_on();
+  }
   if (replies.front().is_error())
     return try_again(
         {Errc::err, fmt::format("the target refuses database {}: {}", last, replies.front().text)});
@@ -260,7 +266,7 @@ void RedisOutput::on_sent(const Replies& replies) {
     const auto at = static_cast<std::size_t>(place - pending_->first->count);
     const bool is_first =
         place >= (pending_->indexes.begins_with_flush ? 1 : 0) && place < pending_->first->count;
-    if (is_forbidden(*error) && (is_first || pending_->batch.leave_out_indexes(at))) {
+    if (is_forbidden(*error) && (is_first || pending_->batch.leave_out_indexes(at, home()))) {
       indexes_.give_up(error->text);
       pending_->first.reset();
       is_watching_ = false;

@@ -78,6 +78,32 @@ def test_a_target_that_refuses_definitions_gets_the_keys(nodes: Nodes):
             assert target is not limited or "--flush removes 1 search index" in relay.log()
 
 
+def test_an_index_in_a_database_that_the_target_lacks_stops_nothing(nodes: Nodes):
+    source, target = source_with_index(nodes), nodes.banyan(databases=1)
+    in_database(source, 3, *OWN)
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_passed(relay, source, target)
+        in_database(source, 3, "FT.DROPINDEX", "own")
+        wait_passed(relay, source, target, "second")
+        assert "indexes of database 3 are not copied" in relay.log()
+    assert found(target) == list(range(20)) and target.call("FT._LIST") == [b"items"]
+
+
+def test_equal_names_do_not_reach_other_indexes_of_the_target(nodes: Nodes):
+    source, target = source_with_index(nodes), nodes.banyan()
+    source.call(*OWN)
+    target.call("FT.CREATE", "shop", "SCHEMA", "a", "TAG")
+    target.call("FT.ALIASADD", "items", "shop")
+    target.call(*OWN, "text", "NUMERIC")
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_passed(relay, source, target)
+        source.call("FT.ALIASDEL", "shop")
+        wait_passed(relay, source, target, "second")
+        assert 'alias "items" is replaced' in relay.log() and '"own" is replaced' in relay.log()
+    assert [len(index_info(target, name)["attributes"])
+            for name in ("items", "own", "shop")] == [3, 1, 1]
+
+
 def test_a_cluster_defines_each_index_once(nodes: Nodes):
     (first, _), _ = make_cluster(nodes, 2, 0)
     target = nodes.banyan()
