@@ -166,6 +166,18 @@ def test_a_restore_keeps_newer_keys_and_aliases_in_its_indexes(nodes: Nodes):
     assert len(index_info(node)["attributes"]) == 3
 
 
+def test_a_restore_spares_the_index_behind_an_alias_of_its_target(nodes: Nodes):
+    _, destination = backup_of(nodes, CREATE, ("FT.ALIASADD", "shop", "items"), item(0))
+    first, second = nodes.banyan(), nodes.banyan()
+    for node, alias in ((first, "items"), (second, "shop")):
+        node.call("FT.CREATE", "own", "SCHEMA", "kind", "TAG")
+        node.call("FT.ALIASADD", alias, "own")
+    destination.succeed("restore", "--into", url(first), "--replace")
+    assert first.call("FT._LIST") == [b"items", b"own"]
+    assert "shop" in destination.fail("restore", "--into", url(second))
+    assert second.call("FT.ALIASLIST", "own") == [b"shop"]
+
+
 def test_an_index_of_all_keys_spares_the_slot_map_when_it_deletes_them(nodes: Nodes):
     node = nodes.banyan()
     node.call("HSET", "banyan:slots", "version", 1)

@@ -39,7 +39,10 @@ std::vector<search::Words> plan_commands(const TargetCheck::SavedIndexes& saved,
     if (present != nullptr && present->definition != nullptr &&
         with_scan(*present->definition) == with_scan(*entry.definition))
       continue;
-    if (saved.existing.contains(name)) commands.push_back({"FT.DROPINDEX", name});
+    // If the name is an alias, FT.DROPINDEX would drop the index behind it.
+    if (saved.existing.contains(name))
+      for (const char* const command : {"FT.ALIASDEL", "FT.DROPINDEX"})
+        commands.push_back({command, name});
     search::Words& words = commands.emplace_back(with_scan(*entry.definition).words());
     words.insert(words.begin(), {"FT.CREATE", name});
     for (const auto& [alias, its] : theirs.entries())
@@ -84,21 +87,26 @@ Result<bool> is_built(Servers& servers, unsigned database, const std::string& na
 
 // The public commands are used, because an entry of the catalog would lose against a later drop of
 // its index. In a cluster, one primary passes each command on, and the others find it done.
-Result<> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, bool replaces,
-                        const Judge& judge) {
-  search::Catalog theirs;
-  if (replaces && !saved.existing.empty()) {
-    TRY(theirs, read_catalog(servers, saved.database));
-  }
+Result<search::Words> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved,
+                                     bool replaces, const Judge& judge) {
+  TRY(const search::Catalog theirs, read_catalog(servers, saved.database));
+  search::Words kept;
+  for (const auto& [name, entry] : theirs.entries())
+    if (const search::Catalog::Entry* const ours = saved.catalog.find(name);
+        !replaces && entry.target && ours != nullptr && ours->target &&
+        ours->target != entry.target)
+      kept.push_back(name);
   for (const search::Words& words : plan_commands(saved, theirs, replaces)) {
     TRY(const Servers::Answers answers, send_everywhere(servers, saved.database, words));
-    const Bytes done = words[0] == "FT.DROPINDEX" ? "Unknown index name" : "already exists";
+    const Bytes done = words[0] == "FT.DROPINDEX"  ? "Unknown index name"
+                       : words[0] == "FT.ALIASDEL" ? "does not exist"
+                                                   : "already exists";
     const auto failed = std::ranges::find_if(answers, [&](const Servers::Answer& answer) {
       return !answer.error().empty() && !answer.error().ends_with(done);
     });
     if (failed != answers.end()) TRY_DO(judge(words[1], *failed));
   }
-  return {};
+  return kept;
 }
 
 Result<> await_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, Console& console) {

@@ -11,8 +11,9 @@ namespace banyan::backup {
 
 // It gets the name of an index or alias and the answer that refuses it. An error ends the restore.
 using Judge = std::function<Result<bool>(Bytes, const Servers::Answer&)>;
-Result<> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, bool replaces,
-                        const Judge& judge);
+// Returns the aliases that the target keeps although they name another index.
+Result<search::Words> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved,
+                                     bool replaces, const Judge& judge);
 // Waits until the indexes have all keys of the target. One that does not fit is an error.
 Result<> await_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, Console& console);
 

@@ -88,10 +88,11 @@ Result<> LiveTarget::begin() {
   for (const TargetCheck::SavedIndexes& saved : check_.indexes()) {
     for (const std::string& name : saved.existing)
       if (!options_.replaces) outcome_.existing.add(kIndexSubject, name);
-    TRY_DO(define_indexes(servers_, saved, options_.replaces,
-                          [this](Bytes name, const Servers::Answer& answer) {
-                            return judge(kIndexSubject, name, answer);
-                          }));
+    TRY(const search::Words kept, define_indexes(servers_, saved, options_.replaces,
+                                                 [this](Bytes name, const Servers::Answer& answer) {
+                                                   return judge(kIndexSubject, name, answer);
+                                                 }));
+    for (const std::string& alias : kept) outcome_.existing.add("the alias", alias);
   }
   return {};
 }
