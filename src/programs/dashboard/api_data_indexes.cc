@@ -197,8 +197,9 @@ void query_index(const Call& call) {
                       std::to_string(request->offset),
                       std::to_string(kIndexPageSize),
                       "RETURN",
-                      std::to_string(fields.size())};
-  words.insert(words.end(), fields.begin(), fields.end());
+                      std::to_string(3 * fields.size())};
+  // A field may itself be called AS.
+  for (const std::string& field : fields) words.insert(words.end(), {field, "AS", field});
   call_indexes(call.context, request->scope, std::move(words), on_hits);
 }
 
