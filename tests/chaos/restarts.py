@@ -21,11 +21,12 @@ def wait_served(operator: Operator) -> None:
 
 
 def flush_and_refill(primary: Member) -> None:
-    """The keys are the same afterwards, so the ledger stays valid."""
+    """The keys and indexes are the same afterwards, so the ledger stays valid."""
     keys = [(key, max(primary.call("PEXPIRETIME", key), 0), primary.call("DUMP", key))
             for key in primary.call("KEYS", "*")]
     refill = [("RESTORE", key, expiry, value, "ABSTTL") for key, expiry, value in keys if value]
-    raise_errors(primary.pipeline([("FLUSHALL",), *refill], timeout_s=10))
+    indexes = ("FT._MERGE", primary.call("FT._CATALOG"))
+    raise_errors(primary.pipeline([("FLUSHALL",), indexes, *refill], timeout_s=10))
 
 
 def restart_twice_after_flush(operator: Operator) -> None:
