@@ -163,6 +163,10 @@ void RedisOutput::go_on() {
 }
 
 void RedisOutput::on_indexes_listed(const Replies& replies) {
+  // A target that is busy or loading must not pass for one without indexes.
+  for (const Value& reply : replies)
+    if (reply.is_error() && !reply.text.starts_with("ERR") && !is_forbidden(reply))
+      return try_again({Errc::err, "the target returned an error: " + reply.text});
   Questions& first = pending_->first.emplace();
   if (pending_->indexes.begins_with_flush) first.add({"FLUSHALL"});
   first.add_all(indexes_.plan(pending_->indexes, replies));
