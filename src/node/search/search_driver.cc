@@ -1,6 +1,7 @@
 #include "node/search/search_driver.h"
 
 #include "base/amounts.h"
+#include "base/yield_point.h"
 
 namespace banyan::node {
 
@@ -41,8 +42,13 @@ search::Account SearchDriver::account() const {
   return {std::max(kLeast, std::min(limit / 4, room_for_queries_.load())), account_.bytes};
 }
 
+// The caller holds the mutex of the indexes, which the simulator does not know. It must therefore
+// not switch workers at the short locks that finding the usage takes.
 search::Room SearchDriver::find_room() const {
+  YieldScheduler* scheduler = nullptr;
+  if constexpr (kYields) std::swap(scheduler, yield_scheduler);
   const auto [used, limit] = find_usage_();
+  if constexpr (kYields) std::swap(scheduler, yield_scheduler);
   return {limit - used, limit / 32, node_.env().thread_memory().bytes()};
 }
 
