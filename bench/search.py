@@ -2,16 +2,20 @@
 """Processor time and memory of search indexes.
 
 usage: search.py text SERVER [PEER]
+       search.py features SERVER [PEER]
+       search.py hybrid SERVER
        search.py growth SERVER
        search.py writes SERVER
 
 `text` indexes the entries of Debian's dict-gcide, and asks for the best ten of several kinds of
 queries. PEER is a server with RediSearch 1.2, such as
 "redis-server --loadmodule /usr/lib/redis/modules/redisearch.so". SQLite's FTS5 runs in this
-process. `growth` compares selective queries on 100,000 and on 1,000,000 hashes, and `writes`
-compares HSET with and without an index.
+process. `features` measures highlighting and suggestions on the same text, and `hybrid` compares
+FT.HYBRID with its two queries. `growth` compares selective queries on 100,000 and on 1,000,000
+hashes, and `writes` compares HSET with and without an index.
 """
 import argparse
+import collections
 import contextlib
 import gzip
 import os
@@ -124,6 +128,49 @@ def compare_text(servers: list[Server]) -> None:
                               ask_sqlite(database, queries)] for _ in range(ROUNDS)])
 
 
+def compare_features(servers: list[Server]) -> None:
+    entries = read_entries()
+    for server in servers:
+        run(server, [("FT.CREATE", "i", "SCHEMA", "t", "TEXT")], 1)
+        run(server, [("FT.ADD", "i", f"d:{n}", 1, "FIELDS", "t", text)
+                     for n, text in enumerate(entries)], 100)
+    queries = draw_queries(entries)
+    for kind in ("a word", "two words"):
+        for options in (("HIGHLIGHT",), ("SUMMARIZE", "HIGHLIGHT")):
+            commands = [("FT.SEARCH", "i", query, *options) for query in queries[kind]]
+            show(f"{kind}, {' '.join(options)}, µs",
+                 [[run(server, commands, 1) for server in servers] for _ in range(ROUNDS)])
+    counts = collections.Counter(re.findall(r"[a-z]+", " ".join(entries).lower()))
+    before = [figure_of(server, "used_memory") for server in servers]
+    additions = [("FT.SUGADD", "s", word, count) for word, count in counts.items()]
+    show("FT.SUGADD, µs", [[run(server, additions, 100) for server in servers]])
+    show(f"{len(counts)} suggestions, MB", [[(figure_of(server, "used_memory") - used) / 1e6
+                                             for server, used in zip(servers, before)]])
+    for length, extra in ((1, []), (2, []), (4, []), (4, ["FUZZY"])):
+        commands = [("FT.SUGGET", "s", word[:length], *extra) for word in queries["a word"] * 20]
+        show(f"FT.SUGGET of {length} letters {' '.join(extra)}, µs",
+             [[run(server, commands, 100) for server in servers] for _ in range(ROUNDS)])
+
+
+def compare_hybrid(server: Server) -> None:
+    def vector() -> str:
+        return "".join(RANDOM.choices(string.ascii_letters, k=128))
+    entries = read_entries()
+    run(server, [("FT.CREATE", "i", "SCHEMA", "t", "TEXT", "v", "VECTOR", "HNSW", 6, "TYPE",
+                  "UINT8", "DIM", 128, "DISTANCE_METRIC", "L2")], 1)
+    run(server, [("HSET", n, "t", text, "v", vector()) for n, text in enumerate(entries)], 100)
+    while not re.search(rb"unlinked_vectors\r\n:0\r", info_of(server)):
+        time.sleep(0.1)
+    for kind, queries in draw_queries(entries).items():
+        pairs = [(query, ("PARAMS", 2, "v", vector())) for query in queries]
+        fused = [("FT.HYBRID", "i", "SEARCH", query, "VSIM", "@v", "$v", "KNN", 2, "K", 20, *rest)
+                 for query, rest in pairs]
+        apart = [("FT.SEARCH", "i", each, "NOCONTENT", "LIMIT", 0, 20, "DIALECT", 2, *rest)
+                 for query, rest in pairs for each in (query, "*=>[KNN 20 @v $v]")]
+        show(f"{kind}, µs",
+             [[run(server, fused, 1), 2 * run(server, apart, 1)] for _ in range(ROUNDS)])
+
+
 def info_of(server: Server) -> bytes:
     with Client(server.port).socket as socket:
         socket.sendall(encode(("FT.INFO", "i")) + END)
@@ -162,14 +209,18 @@ def compare_writes(indexed: Server, plain: Server) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("kind", choices=["text", "growth", "writes"])
+    parser.add_argument("kind", choices=["text", "features", "hybrid", "growth", "writes"])
     parser.add_argument("servers", nargs="+")
     options = parser.parse_args()
-    commands = options.servers if options.kind == "text" else options.servers[:1] * 2
+    commands = options.servers * (2 if options.kind in ("growth", "writes") else 1)
     with contextlib.ExitStack() as stack:
         servers = [stack.enter_context(Server(each, split_cores()[0])) for each in commands]
         if options.kind == "text":
             compare_text(servers)
+        elif options.kind == "features":
+            compare_features(servers)
+        elif options.kind == "hybrid":
+            compare_hybrid(servers[0])
         else:
             (compare_growth if options.kind == "growth" else compare_writes)(*servers)
 

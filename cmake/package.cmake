@@ -129,6 +129,7 @@ set(CPACK_DEBIAN_BANYAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_DEPENDS "adduser")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "redis-tools, logrotate")
+set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "libicu72 | libicu74 | libicu76, libgeos-c1v5 | libgeos-c1t64")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SUGGESTS "librdkafka1, keepalived, nftables, haproxy")
 set(CPACK_DEBIAN_BANYAN_DESCRIPTION "in-memory data store that speaks Redis's protocols
 Banyan is built for high availability. Clients, configuration files, data

@@ -40,13 +40,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return made;
   }();
   if (size == 0) return 0;
-  const bool aggregates = data[0] % 2 != 0;
-  search::Words words{aggregates ? "FT.AGGREGATE" : "FT.SEARCH", "i"};
+  constexpr const char* kCommands[] = {"FT.SEARCH",  "FT.AGGREGATE",  "FT.HYBRID",
+                                       "FT.PROFILE", "FT.SPELLCHECK", "FT.EXPLAIN"};
+  const std::size_t command = data[0] < 128 ? data[0] % 2 : data[0] % 128 % std::size(kCommands);
+  search::Words words{kCommands[command], "i"};
   for (Bytes rest(reinterpret_cast<const char*>(data) + 1, size - 1); !rest.empty();)
     words.emplace_back(take_until(rest, '\n'));
   Result<search::Found> found = shard.query(words);
   if (!found) return 0;
-  CHECK(aggregates || (found->rows.size() <= found->total && found->total <= 2));
+  CHECK(command != 0 || (found->rows.size() <= found->total && found->total <= 2));
   std::string encoded = search::Part{.total = found->total}.encode();
   found->rows.move_to(encoded);
   CHECK(search::Part::decode(encoded)->encode() == encoded);

@@ -3,7 +3,7 @@
 #   docker run -p 6379:6379 -v banyan:/var/lib/banyan banyan
 FROM debian:12-slim
 COPY banyan_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/banyan_*.deb && rm -rf /tmp/banyan_*.deb /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/banyan_*.deb libicu72 libgeos-c1v5 && rm -rf /tmp/banyan_*.deb /var/lib/apt/lists/*
 USER banyan
 VOLUME /var/lib/banyan
 EXPOSE 6379

@@ -38,6 +38,7 @@ class ChangeSink {
   virtual void on_function(Bytes code) = 0;
   // Called for each command by which the snapshot defines search indexes.
   virtual void on_indexes(const Command& /*command*/) {}
+  virtual void on_unreadable_indexes(const Error& /*error*/) {}
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
   // Called when data have arrived or the connection has ended.
@@ -115,6 +116,10 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   Result<> on_function(Bytes code) override;
   Result<> on_indexes(std::uint64_t database, std::span<const Bytes> words) override {
     sink_.on_indexes({static_cast<std::int64_t>(database), words});
+    return {};
+  }
+  Result<> on_unreadable_indexes(Bytes, const Error& error) override {
+    if (!settings_.keeps_everything) sink_.on_unreadable_indexes(error);
     return {};
   }
   Result<> on_module(Bytes name) override {

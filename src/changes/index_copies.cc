@@ -64,6 +64,7 @@ void IndexCopies::add(const Command& command, bool is_in_snapshot, RedisBatch& b
   }
   for (const auto& [name, entry] : change->entries())
     if (entry.target) send({"FT.ALIASUPDATE", name, *entry.target});
+  for (const search::Words& words : change->word_lists().as_commands(!is_in_snapshot)) send(words);
   seen.merge(*change);
 }
 
@@ -118,8 +119,12 @@ Questions IndexCopies::plan(const Batch& batch, const Replies& replies) const {
                         resp::quoted(name)));
       if (!batch.begins_with_flush) first.add({"FT.DROPINDEX", name});
       first.add(creation_of(name, is_replaced ? *ours->second : *entry.definition, true));
+      for (const search::Words& words : theirs->word_lists().as_commands(false, name))
+        first.add(words);
       created.insert(name);
     }
+    for (const search::Words& words : theirs->word_lists().as_commands(false))
+      if (batch.begins_with_flush && words[0] == "FT.DICTADD") first.add(words);
     for (const auto& [name, entry] : theirs->entries())
       if (entry.target && created.contains(*entry.target))
         first.add({"FT.ALIASUPDATE", name, *entry.target});

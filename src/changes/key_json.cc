@@ -144,6 +144,15 @@ void write_opaque(json::Writer& out, const vector_sets::VectorSet& set) {
               {"elements", write_elements}});
 }
 
+void write_opaque(json::Writer& out, const suggestions::Suggestions& all) {
+  out.begin_array();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const suggestions::Suggestion each = all.at(i);
+    out.array({json::bytes(each.text), format_double(each.score), json::bytes(each.payload)});
+  }
+  out.end_array();
+}
+
 // A document is written as a string, so that no reader of the line rounds its numbers.
 void write_opaque(json::Writer& out, documents::Value root) { out.bytes(json_of(root)); }
 

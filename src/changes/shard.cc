@@ -247,6 +247,10 @@ void Shard::on_indexes(const Command& command) {
     context_.output.add_indexes(command);
 }
 
+void Shard::on_unreadable_indexes(const Error& error) {
+  log_notice("the keys are copied without their search indexes. " + std::string(error.text()));
+}
+
 void Shard::on_snapshot_end(const StreamPosition& at) {
   CHECK(follower_->position() == at);
   log_notice("the snapshot is complete");

@@ -95,6 +95,7 @@ class Shard final : private ChangeSink {
   bool wants_only_value(Bytes key) const override { return !key.starts_with(kProgressPrefix); }
   void on_function(Bytes code) override;
   void on_indexes(const Command& command) override;
+  void on_unreadable_indexes(const Error& error) override;
   void on_snapshot_end(const StreamPosition& at) override;
   void on_change(const Change& change) override;
   void on_news() override { context_.owner.wake(); }

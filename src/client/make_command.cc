@@ -76,7 +76,7 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     // A command that kills a script must not be queued after that script on the same connection.
     command.blocks =
         will_block(*facts, words) || facts->name == "script|kill" || facts->name == "function|kill";
-    if (key == 0 && is_search(*facts)) route_search(router, *facts, words, command);
+    if (is_search(*facts)) route_search(router, *facts, words, command);
   } else if (words.size() > 1 && !router.has_one_group()) {
     command.place = router.place_of(words[1]);  // see find_place_of_unknown()
   } else if (words.size() == 1) {

@@ -395,7 +395,7 @@ Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<
   if (facts != nullptr && concerns_position(*facts)) [[unlikely]]
     return run_for_position(router, *facts, words, options, answer);
   if (router.is_plain()) return router.start(make_command(router, facts, words, options), answer);
-  if (facts != nullptr && facts->first_key == 0 && is_search(*facts) && !reaches_all_keys(router)) {
+  if (facts != nullptr && is_search(*facts) && !reaches_all_keys(router)) {
     answer.on_reply(fmt::format("-ERR {} needs banyan-proxy to reach all of several groups\r\n",
                                 upper(facts->name)));
     return {};

@@ -21,6 +21,7 @@ constexpr std::array kGroups = {"Network",
                                 "Cluster",
                                 "Security",
                                 "Limits",
+                                "Search and filters",
                                 "Settings without an effect"};
 
 std::string bound(std::int64_t value, Notation notation) {

@@ -17,6 +17,11 @@ struct Encodings {
   std::uint64_t hll_sparse_bytes = 3000;
   std::uint64_t stream_node_bytes = 4096, stream_node_entries = 100;  // 0 = no limit
   std::uint64_t stream_idmp_seconds = 100, stream_idmp_size = 100;    // until XCFGSET sets others
+  // For the filters that are created without these figures.
+  double bloom_error_rate = 0.01;
+  std::uint32_t bloom_capacity = 100, bloom_growth = 2;
+  std::uint32_t cuckoo_capacity = 1024, cuckoo_layers_max = 32;
+  std::uint16_t cuckoo_bucket_size = 2, cuckoo_iterations = 20, cuckoo_expansion = 1;
   friend bool operator==(const Encodings&, const Encodings&) = default;
 };
 

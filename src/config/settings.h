@@ -136,6 +136,20 @@ struct Security {
   friend bool operator==(const Security&, const Security&) = default;
 };
 
+// The defaults and limits of queries. For a limit, -1 means that there is none.
+struct Search {
+  unsigned dialect = 1, scorer = 0, tanh_factor = 4, prefix_min = 1;
+  std::int64_t results_max = 1'000'000, aggregated_max = -1, groups_max = -1;
+  std::chrono::milliseconds cursor_idle_max{300'000};
+  // The following ones have no effect.
+  int on_timeout = 0, on_lack_of_memory = 0;
+  std::int64_t expansions_max = 200, stemmed_min = 4, slop_between_texts = 100, workers = 0;
+  std::int64_t collection_seconds = 30, collection_min = 100, foreground_timeout = 0,
+               cursors_max = 128;
+  bool has_unstable_features = false;
+  friend bool operator==(const Search&, const Search&) = default;
+};
+
 struct Settings {
   Network network;
   Tls tls;
@@ -148,6 +162,7 @@ struct Settings {
   Cluster cluster;
   Security security;
   Limits limits;
+  Search search;
   Unused unused;
   std::vector<RawLine> sentinel;  // `sentinel ...` lines, only in Sentinel mode
   friend bool operator==(const Settings&, const Settings&) = default;

@@ -33,6 +33,7 @@ std::span<const Setting> encoding_settings();
 std::span<const Setting> cluster_settings();
 std::span<const Setting> security_settings();
 std::span<const Setting> limit_settings();
+std::span<const Setting> search_settings();
 std::span<const Setting> unused_settings();
 
 }  // namespace banyan::config

@@ -33,7 +33,9 @@ inline Bytes index_command_of(std::span<const Bytes> words) {
       {"ft.create", "_createifnx"},      {"ft.alter", "_alterifnx"},
       {"ft.dropindex", "_dropindexifx"}, {"ft.drop", "_dropifx"},
       {"ft.aliasadd", "_aliasaddifnx"},  {"ft.aliasdel", "_aliasdelifx"},
-      {"ft.aliasupdate", "aliasupdate"}, {"ft._merge", "_merge"}};
+      {"ft.aliasupdate", "aliasupdate"}, {"ft._merge", "_merge"},
+      {"ft.synupdate", "synupdate"},     {"ft.dictadd", "dictadd"},
+      {"ft.dictdel", "dictdel"}};
   for (const auto& [command, internal] : kCommands)
     if (equals_ignoring_case(name, command) || equals_ignoring_case(name.substr(3), internal))
       return command;

@@ -29,17 +29,19 @@ inline const Module* find_module(Bytes name) {
 }
 
 // Recognises names such as librejson.so and redisbloom.Linux-x86_64.2.8.so. The file is not read.
+// The packages of Redis load the module of time series whether or not it is used, so it counts too.
 inline bool is_file_of_built_in_module(Bytes path) {
   constexpr auto kStems =
       std::to_array<Bytes>({"json", "rejson", "redisjson", "valkey-json", "rebloom", "redisbloom",
-                            "search", "redisearch", "valkey-search"});
+                            "search", "redisearch", "valkey-search", "redistimeseries"});
   Bytes file = path.substr(path.rfind('/') + 1);
   if (file.starts_with("lib")) file.remove_prefix(3);
   return std::ranges::count(kStems, lower(file.substr(0, file.find('.')))) > 0;
 }
 
 inline bool is_setting_of_built_in_module(Bytes name) {
-  constexpr Bytes kPrefixes[] = {"json.", "json-", "rejson.", "bf-", "cf-", "search-", "search."};
+  constexpr Bytes kPrefixes[] = {"json.", "json-",   "rejson.", "bf-",
+                                 "cf-",   "search-", "search.", "ts-"};
   return std::ranges::any_of(kPrefixes, [name](Bytes prefix) { return name.starts_with(prefix); });
 }
 

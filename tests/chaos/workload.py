@@ -94,7 +94,8 @@ class Workload:
     def stock(self, within_s: float) -> None:
         deployment = self.deployment
         route = routes.for_checks(deployment, deployment.sites[0])
-        definitions = [(self.tags[0], searches.DEFINITION)] * deployment.plan.has("searches")
+        definitions = [(self.tags[0], each) for each in searches.DEFINITIONS
+                       if deployment.plan.has("searches")]
         for tag, command in [*definitions, *self.first_data()]:
             insist(partial(route.call, tag, *command), within_s)
         route.close()

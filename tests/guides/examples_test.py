@@ -11,12 +11,17 @@ EXAMPLES = ROOT / "examples/clients"
 ORDERS = [str(number) for number in range(600)]
 
 
-def survives_a_failover(nodes: Nodes, *command):
+def start_group(nodes: Nodes):
     primary, *replicas = [nodes.banyan() for _ in range(3)]
     for replica in replicas:
         replica.follow(primary)
     sentinels = [sentinel(nodes, primary.program, primary) for _ in range(3)]
     wait_known(sentinels, 2)
+    return primary, replicas, sentinels
+
+
+def survives_a_failover(nodes: Nodes, *command):
+    primary, replicas, sentinels = start_group(nodes)
     with subprocess.Popen([*command, "g", *(each.address for each in sentinels)], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
         try:
@@ -41,6 +46,22 @@ def test_the_python_example_loses_no_order_in_a_failover(nodes: Nodes):
 def test_the_node_example_loses_no_order_in_a_failover(nodes: Nodes):
     script = shutil.copy(EXAMPLES / "failover.mjs", node_scripts(nodes.folder) / "example.mjs")
     survives_a_failover(nodes, "node", script)
+
+
+def test_the_search_example_finds_its_products_after_a_failover(nodes: Nodes):
+    primary, _, sentinels = start_group(nodes)
+    command = ["/usr/bin/python3", EXAMPLES / "search.py", "g", *(s.address for s in sentinels)]
+    answer = "text: {0}; vector: Dark roasted coffee, Bitter chocolate; hybrid: {0}\n"
+    with subprocess.Popen(command, text=True, stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE) as program:
+        try:
+            print("tea", file=program.stdin, flush=True)
+            assert program.stdout.readline() == answer.format("Green tea")
+            primary.kill()
+            printed, _ = program.communicate("espresso\n", timeout=120)
+        finally:
+            program.kill()
+    assert printed == answer.format("Dark roasted coffee")
 
 
 def test_the_cpp_example_keeps_unknown_ids_from_the_database(nodes: Nodes):

@@ -50,6 +50,7 @@ KINDS = {
                       call("JSON.ARRAPPEND", "'$.rows'", "cjson.encode({id = i, n = text})"),
                       lambda mb: ("JSON.SET", KEY, "$", '{"rows":[]}')),
     "vectorset": Kind(1700, VECTOR),
+    "trietype0": Kind(13_000, call("FT.SUGADD", "text", "math.random()")),
 }
 
 

@@ -217,7 +217,7 @@ def test_the_snapshot_of_redis_defines_indexes(nodes: Nodes):
                 operands(1, b"items\0", 0, 2, *field, *vector, *rule, 0, 0))
 
     node = stopped(nodes)
-    write_file(node, file_with(32))
+    write_file(node, file_with(64))
     assert "the type of one of its fields" in "".join(node.start_in_vain())
     check_file(node, file_with(8))
 

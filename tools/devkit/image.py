@@ -64,9 +64,19 @@ def add_programs(root: Path, programs: list[Path]) -> None:
         add_file(root, licence)
 
 
+def add_optional_libraries(root: Path) -> None:
+    """The server loads these only for Chinese text and for shapes."""
+    for pattern in ("*/libicui18n.so.[0-9][0-9]", "*/libgeos_c.so.1"):
+        for library in sorted(Path("/usr/lib").glob(pattern))[-1:]:
+            taken = {library, *libraries_of(library)}
+            for file in taken | licences_of(taken):
+                add_file(root, file)
+
+
 def fill_root(root: Path, programs: Path) -> None:
     tools = [Path(path) for path in [shutil.which("redis-cli")] if path]
     add_programs(root, [programs / name for name in PROGRAMS] + tools)
+    add_optional_libraries(root)
     for name, program in SECOND_NAMES.items():
         (root / "usr/bin" / name).symlink_to(program)
     if (authorities := Path("/etc/ssl/certs/ca-certificates.crt")).exists():

@@ -10,6 +10,7 @@ RENDERER = "banyan-render-docs"
 PRESET = "checked"  # of the check, since the tests need that build anyway
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
          "findings": ROOT / "docs/operation/findings.md",
+         "search": ROOT / "docs/reference/search.md",
          "client": ROOT / "src/client/facts/command_table.inc",
          "proxy": ROOT / "src/users/catalog/command_table.inc"}
 

@@ -13,6 +13,7 @@
 #include "node/families.h"
 #include "operations/codes.h"
 #include "proxy_table.h"
+#include "search_reference.h"
 
 namespace {
 
@@ -41,6 +42,7 @@ std::string page_named(std::string_view name) {
   if (name == "client") return render_client_table(commands::Registry(with_sentinel()));
   if (name == "proxy") return render_proxy_table(commands::Registry(all_families()));
   if (name == "findings") return operations::render_codes_md();
+  if (name == "search") return render_search_reference();
   if (name == "settings") return config::render_settings_md();
   if (name == "man-settings")
     return to_man_page(config::render_settings_md(),
@@ -69,7 +71,7 @@ int main(int argc, char** argv) {
   if (text.empty()) {
     std::fputs(
         "usage: banyan-render-docs "
-        "commands|settings|findings|client|proxy|man-commands|man-settings\n",
+        "commands|settings|search|findings|client|proxy|man-commands|man-settings\n",
         stderr);
     return 1;
   }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/number.h"
 #include "base/take_until.h"
 #include "sim/worlds/search/search_servers.h"
@@ -46,8 +48,8 @@ Question draw_question(Rng& rng, int depth) {
     case 0:
       return {fmt::format("@kind:{{k{}}}", pick),
               [=](Fields of) { return of["kind"] == fmt::format("k{}", pick); }};
-    case 1:
-      return {fmt::format("@text:w{}", pick),
+    case 1:  // s1 is a synonym of w1
+      return {fmt::format("@text:{}{}", low % 2 == 0 ? 'w' : 's', pick),
               [=](Fields of) { return of["text"].starts_with(fmt::format("w{}", pick)); }};
     case 2:
       return {fmt::format("@n:[{} inf]", low),
@@ -64,6 +66,22 @@ Question draw_question(Rng& rng, int depth) {
   return {fmt::format("({} {} {})", a.text, pick == 1 ? "|" : "", b.text), [=](const Fields& of) {
             return pick == 1 ? a.holds(of) || b.holds(of) : a.holds(of) && b.holds(of);
           }};
+}
+
+// Returns the reply to FT.HYBRID in the form of that to FT.SEARCH.
+resp::Value as_search(resp::Value reply) {
+  if (reply.is_error() || reply.items.at(0).text != "total_results") return reply;
+  std::vector<resp::Value> items{reply.items.at(1)};
+  for (const resp::Value& row : reply.items.at(3).items) {
+    items.emplace_back().text = fields_of(row)["__key"];
+    items.push_back(row);
+  }
+  reply.items = std::move(items);
+  return reply;
+}
+
+Words ask_for_suggestions(std::uint64_t tag) {
+  return words_of(fmt::format("FT.SUGGET s:{{{}}} w MAX 100 WITHSCORES WITHPAYLOADS", tag));
 }
 
 class SearchScenario {
@@ -84,7 +102,10 @@ class SearchScenario {
   }
 
  private:
+  void define();
   void search();
+  void suggest(NodeId node);
+  bool have_same_suggestions();
   void disturb();
   Words draw_write();
   void ask_in_transaction(NodeId node, const Words& query, const Question& question);
@@ -103,17 +124,26 @@ class SearchScenario {
   bool is_calm_ = false;
 };
 
-void SearchScenario::search() {
-  Rng& rng = world_.rng();
-  servers_.form(caller_);
+void SearchScenario::define() {
   const Words create = words_of(
       "FT.CREATE i PREFIX 1 d: SCHEMA kind TAG text TEXT n NUMERIC v VECTOR HNSW 8 TYPE UINT8 DIM "
       "1 DISTANCE_METRIC L2 M 2");
   while (!stage_.is_over() && caller_.call(servers_.members()[0], create).is_error())
     stage_.pause(200ms);
-  for (const NodeId node : servers_.members())
-    while (!stage_.is_over() && caller_.call(node, {"FT.INFO", "i"}).is_error())
+  for (const Bytes group : {"g0 w0 s0", "g1 w1 s1", "g2 w2 s2"})
+    while (!stage_.is_over() &&
+           caller_.call(servers_.members()[0], words_of(fmt::format("FT.SYNUPDATE i {}", group)))
+               .is_error())
       stage_.pause(200ms);
+  for (const NodeId node : servers_.members())
+    while (!stage_.is_over() && caller_.call(node, {"FT.SYNDUMP", "i"}).items.size() != 12)
+      stage_.pause(200ms);
+}
+
+void SearchScenario::search() {
+  Rng& rng = world_.rng();
+  servers_.form(caller_);
+  define();
   for (unsigned i = 0; i < 2 * kKeys; ++i) (void)caller_.route(servers_.members()[0], draw_write());
   stage_.act([this] { disturb(); });
   while (!is_calm_ && !stage_.is_over()) {
@@ -126,6 +156,16 @@ void SearchScenario::search() {
           question.text + "=>[KNN 100 @v $zero]",
           [holds = question.holds](const Fields& of) { return of.contains("v") && holds(of); }};
     query.insert(query.begin() + 2, question.text);
+    if (!question.text.contains("@v") && rng.chance(0.3)) {
+      query = words_of(
+          "FT.HYBRID i SEARCH VSIM @v $zero KNN 2 K 100 FILTER @kind:{k0} COMBINE RRF 2 WINDOW 100 "
+          "LOAD 2 @__key @version LIMIT 0 100 PARAMS 2 zero 0");
+      query.insert(query.begin() + 3, question.text);
+      question.holds = [holds = question.holds](Fields of) {
+        return holds(of) || (of.contains("v") && of["kind"] == "k0");
+      };
+    }
+    suggest(node);
     (void)caller_.route(node, draw_write());
     if (rng.chance(0.05) && !caller_.call(node, {"AUTH", "stranger", "any"}).is_error()) {
       if (!caller_.call(node, query).is_error()) stage_.fail("A stranger has got an answer.");
@@ -135,10 +175,46 @@ void SearchScenario::search() {
                                      : ask_in_transaction(node, query, question);
     stage_.pause(rng.between(0, 100) * 1ms);
   }
+  for (int tries = 0; !stage_.is_over() && !have_same_suggestions(); ++tries) {
+    if (tries == 30) stage_.fail("The servers have different suggestions.");
+    stage_.pause(1s);
+  }
   for (int tries = 0; !stage_.is_over() && !is_empty_everywhere(); ++tries) {
     if (tries == 30) stage_.fail("An index does not answer, or is not empty without keys.");
     stage_.pause(1s);
   }
+}
+
+// The payload of each suggestion repeats its score, which the length of three characters halves.
+void SearchScenario::suggest(NodeId node) {
+  Rng& rng = world_.rng();
+  const Words ask = ask_for_suggestions(rng.below(kTags));
+  const std::string text = fmt::format("w{:03}", rng.below(3));
+  const std::uint64_t half = 1 + rng.below(1000);
+  (void)caller_.route(node, rng.chance(0.4)
+                                ? Words{"FT.SUGDEL", ask[1], text}
+                                : Words{"FT.SUGADD", ask[1], text, std::to_string(2 * half),
+                                        "PAYLOAD", std::to_string(half)});
+  const std::vector<resp::Value> found = caller_.route(node, ask).items;
+  for (std::size_t i = 0; i < found.size(); i += 3)
+    if (found.at(i + 1).text != found.at(i + 2).text ||
+        (i > 0 && parse_int(found[i - 1].text) < parse_int(found[i + 2].text)))
+      stage_.fail(fmt::format("The suggestion {} has a wrong score or place.", found[i].text));
+}
+
+bool SearchScenario::have_same_suggestions() {
+  for (unsigned tag = 0; tag < kTags; ++tag) {
+    std::set<std::string> answers;
+    for (const NodeId node : servers_.members()) {
+      const resp::Value reply = caller_.route(node, ask_for_suggestions(tag));
+      if (reply.is_error()) return false;
+      std::string all;
+      for (const resp::Value& item : reply.items) all += item.text + ' ';
+      answers.insert(all);
+    }
+    if (answers.size() > 1) return false;
+  }
+  return true;
 }
 
 void SearchScenario::disturb() {
@@ -190,7 +266,7 @@ void SearchScenario::ask_in_transaction(NodeId node, const Words& query, const Q
   Scan data;
   for (unsigned number = 0; number < kKeys; ++number)
     data[key_of(number)] = fields_of(values[number + 1]);
-  judge(values[0], question, data);
+  judge(as_search(values[0]), question, data);
 }
 
 void SearchScenario::ask_between_scans(NodeId node, const Words& query, const Question& question) {
@@ -202,7 +278,7 @@ void SearchScenario::ask_between_scans(NodeId node, const Words& query, const Qu
   std::erase_if(unchanged, [&](const auto& each) {
     return !before.contains(each.first) || before.at(each.first) != each.second;
   });
-  for (const resp::Value& answer : answers) judge(answer, question, unchanged);
+  for (const resp::Value& answer : answers) judge(as_search(answer), question, unchanged);
 }
 
 Scan SearchScenario::scan_cluster() {

@@ -78,14 +78,19 @@ inline bool may_write(const CommandFacts* facts) {
   return facts == nullptr ||
          (!facts->is_readonly &&
           (facts->first_key != 0 || facts->count_at != 0 || !facts->keyword.empty() ||
-           facts->name.starts_with("ft.") || facts->spread == Spread::everywhere));
+           (facts->name.starts_with("ft.") && !facts->name.starts_with("ft.config")) ||
+           facts->spread == Spread::everywhere));
 }
 
 // Returns whether a command that reads no keys, and therefore is not `is_readonly`, can safely run
 // twice anyway. TIME and SCRIPT LOAD are examples.
 bool is_harmless(const CommandFacts& facts);
 
-inline bool is_search(const CommandFacts& facts) { return facts.name.starts_with("ft."); }
+// Returns whether the command concerns a whole index, and not keys or settings.
+inline bool is_search(const CommandFacts& facts) {
+  return facts.name.starts_with("ft.") && facts.first_key == 0 &&
+         !facts.name.starts_with("ft.config");
+}
 
 // Whether the name is that of a command with subcommands.
 bool is_container(Bytes name);

@@ -42,8 +42,14 @@ Result<std::uint64_t> capacity_arg(const Call& call, std::size_t i) {
   return static_cast<std::uint64_t>(*capacity);
 }
 
+BloomFilter::Options usual_bloom(const config::Encodings& settings) {
+  return {settings.bloom_error_rate, settings.bloom_capacity,
+          settings.bloom_growth == 0 ? 2 : settings.bloom_growth, settings.bloom_growth == 0};
+}
+
 Result<BloomFilter::Options> bloom_options(const Call& call) {
-  BloomFilter::Options options;
+  BloomFilter::Options options = usual_bloom(filter_settings(call));
+  const bool is_usually_fixed = std::exchange(options.is_fixed, false);
   TRY(options.error_rate, error_rate_arg(call, 2));
   TRY(options.capacity, capacity_arg(call, 3));
   bool has_growth = false;
@@ -62,13 +68,23 @@ Result<BloomFilter::Options> bloom_options(const Call& call) {
     }
   }
   if (options.is_fixed && has_growth) return fail_plainly("Nonscaling filters cannot expand");
+  options.is_fixed |= is_usually_fixed && !has_growth;
   return options;
 }
 
 Result<BloomFilter*> create_bloom(Call& call, const BloomFilter::Options& options) {
   auto made = BloomFilter::make(options);
   if (!made) return fail("could not create filter");
-  return create_filter<BloomBody>(call, *std::move(made));
+  TRY(BloomFilter * filter, create_filter<BloomBody>(call, *std::move(made)));
+  if (usual_bloom(filter_settings(call)) == BloomFilter::Options()) return filter;
+  const std::string rate = format_double(options.error_rate),
+                    capacity = std::to_string(options.capacity),
+                    growth = std::to_string(options.growth);
+  if (call.spec.name == "bf.reserve") call.effects().nothing();
+  options.is_fixed
+      ? call.effects().before({"BF.RESERVE", call.arg(1), rate, capacity, "NONSCALING"})
+      : call.effects().before({"BF.RESERVE", call.arg(1), rate, capacity, "EXPANSION", growth});
+  return filter;
 }
 
 Result<> bf_reserve(Call& call) {
@@ -90,7 +106,7 @@ Error bloom_refusal(Added added) {
 Result<> bf_add(Call& call) {
   TRY(BloomFilter * filter, open_filter<BloomBody>(call));
   if (filter == nullptr) {
-    TRY(filter, create_bloom(call, {}));
+    TRY(filter, create_bloom(call, usual_bloom(filter_settings(call))));
   }
   const Added added = filter->add(call.arg(2), filter_bytes_max(call));
   if (added == Added::over_limit) return std::unexpected(filter_over_limit());
@@ -127,7 +143,7 @@ void add_all(Call& call, BloomFilter& filter, std::size_t first) {
 Result<> bf_madd(Call& call) {
   TRY(BloomFilter * filter, open_filter<BloomBody>(call));
   if (filter == nullptr) {
-    TRY(filter, create_bloom(call, {}));
+    TRY(filter, create_bloom(call, usual_bloom(filter_settings(call))));
   }
   add_all(call, *filter, 2);
   return {};
@@ -140,8 +156,10 @@ struct BloomInsertion {
 };
 
 Result<BloomInsertion> bloom_insertion(const Call& call) {
-  BloomInsertion result;
-  std::int64_t capacity = 100, growth = 2;
+  BloomInsertion result{usual_bloom(filter_settings(call))};
+  bool is_fixed = result.options.is_fixed;
+  result.options.is_fixed = false;
+  std::int64_t capacity = filter_settings(call).bloom_capacity, growth = result.options.growth;
   for (std::size_t i = 2; i < call.size() && result.first_item == 0; ++i) {
     const bool has_value = call.is(i, "error") || call.is(i, "capacity") || call.is(i, "expansion");
     if (has_value && i + 1 == call.size()) return wrong_arity(call);
@@ -160,6 +178,7 @@ Result<BloomInsertion> bloom_insertion(const Call& call) {
       const auto value = parse_int(call.arg(++i));
       if (!value) return fail_plainly(is_capacity ? "Bad capacity" : "Bad expansion");
       (is_capacity ? capacity : growth) = *value;
+      is_fixed &= is_capacity;
     } else {
       return fail_plainly("Unknown argument received");
     }
@@ -168,6 +187,7 @@ Result<BloomInsertion> bloom_insertion(const Call& call) {
   const bool is_rate = result.options.error_rate > 0 && result.options.error_rate < 1;
   if (!is_rate || capacity < 1 || growth < 1 || growth > static_cast<std::int64_t>(kGrowthMax))
     return fail_plainly("Bad argument received");
+  result.options.is_fixed |= is_fixed;
   result.options.capacity = static_cast<std::uint64_t>(capacity);
   result.options.growth = static_cast<std::uint32_t>(growth);
   return result;

@@ -15,7 +15,15 @@ using sketches::Added;
 using sketches::CuckooFilter;
 using values::CuckooBody;
 
-constexpr std::uint64_t kCapacityByDefault = 1024;
+CuckooFilter::Options usual_cuckoo(const Call& call) {
+  const config::Encodings& settings = filter_settings(call);
+  return {settings.cuckoo_bucket_size, settings.cuckoo_iterations, settings.cuckoo_expansion};
+}
+
+std::uint64_t usual_capacity(const Call& call) {
+  return std::max<std::uint64_t>(filter_settings(call).cuckoo_capacity,
+                                 2 * std::uint64_t{usual_cuckoo(call).bucket_size});
+}
 
 Result<CuckooFilter*> existing_cuckoo(Call& call) {
   TRY(CuckooFilter * filter, find_filter<CuckooBody>(call, call.key()));
@@ -41,7 +49,7 @@ Result<std::uint16_t> option_value(Bytes text, const Limit& limit) {
 }
 
 Result<CuckooFilter::Options> cuckoo_options(const Call& call) {
-  CuckooFilter::Options options;
+  CuckooFilter::Options options = usual_cuckoo(call);
   for (std::size_t i = 3; i < call.size(); i += 2) {
     if (call.is(i, "maxiterations")) {
       TRY(options.iterations, option_value(call.arg(i + 1), {"MAXITERATIONS", 1, 65535}));
@@ -60,7 +68,16 @@ Result<CuckooFilter*> create_cuckoo(Call& call, std::uint64_t capacity,
                                     const CuckooFilter::Options& options) {
   auto made = CuckooFilter::make(capacity, options);
   if (!made) return fail("Insufficient memory to create filter");
-  return create_filter<CuckooBody>(call, *std::move(made));
+  TRY(CuckooFilter * filter, create_filter<CuckooBody>(call, *std::move(made)));
+  if (usual_cuckoo(call) == CuckooFilter::Options() &&
+      usual_capacity(call) == config::Encodings().cuckoo_capacity)
+    return filter;
+  if (call.spec.name == "cf.reserve") call.effects().nothing();
+  call.effects().before({"CF.RESERVE", call.arg(1), std::to_string(capacity), "BUCKETSIZE",
+                         std::to_string(options.bucket_size), "MAXITERATIONS",
+                         std::to_string(options.iterations), "EXPANSION",
+                         std::to_string(options.expansion)});
+  return filter;
 }
 
 Result<std::uint64_t> capacity_arg(const Call& call, std::size_t i, std::uint16_t bucket_size) {
@@ -92,10 +109,9 @@ Result<CuckooFilter*> filter_to_fill(Call& call, std::uint64_t capacity, bool cr
   TRY(CuckooFilter * filter, open_filter<CuckooBody>(call));
   if (filter == nullptr) {
     if (!creates) return fail("not found");
-    return create_cuckoo(call, capacity, {});
+    return create_cuckoo(call, capacity, usual_cuckoo(call));
   }
-  constexpr std::size_t kLayersToBeFilled = 32;
-  if (filter->layers().size() >= kLayersToBeFilled)
+  if (!call.is_replayed() && filter->layers().size() >= filter_settings(call).cuckoo_layers_max)
     return fail_plainly("Maximum expansions reached");
   return filter;
 }
@@ -108,7 +124,7 @@ Added add_item(Call& call, CuckooFilter& filter, Bytes item) {
 }
 
 Result<> cf_add(Call& call) {
-  TRY(CuckooFilter * filter, filter_to_fill(call, kCapacityByDefault, true));
+  TRY(CuckooFilter * filter, filter_to_fill(call, usual_capacity(call), true));
   const Added added = add_item(call, *filter, call.arg(2));
   if (added == Added::full) return fail_plainly("Filter is full");
   if (added == Added::too_large) return fail_plainly("Memory allocation failure");
@@ -118,13 +134,13 @@ Result<> cf_add(Call& call) {
 }
 
 struct CuckooInsertion {
-  std::uint64_t capacity = kCapacityByDefault;
+  std::uint64_t capacity = 0;
   bool creates = true;
   std::size_t first_item = 0;
 };
 
 Result<CuckooInsertion> cuckoo_insertion(const Call& call) {
-  CuckooInsertion result;
+  CuckooInsertion result{usual_capacity(call)};
   for (std::size_t i = 2; i < call.size() && result.first_item == 0; ++i) {
     if (call.is(i, "items")) {
       result.first_item = i + 1;
@@ -132,7 +148,7 @@ Result<CuckooInsertion> cuckoo_insertion(const Call& call) {
       result.creates = false;
     } else if (call.is(i, "capacity")) {
       if (++i == call.size()) return wrong_arity(call);
-      TRY(result.capacity, capacity_arg(call, i, CuckooFilter::Options().bucket_size));
+      TRY(result.capacity, capacity_arg(call, i, usual_cuckoo(call).bucket_size));
     } else {
       return fail_plainly("Unknown argument received");
     }

@@ -81,6 +81,13 @@ inline void refuse_items_from(commands::Call& call, std::size_t first, bool has_
   has_added ? call.effects().instead(call.words.first(first)) : call.effects().nothing();
 }
 
+// A replayed command does not depend on this server's settings. If they have shaped a new filter,
+// the log therefore gets the command that reserves it.
+inline const config::Encodings& filter_settings(const commands::Call& call) {
+  static constexpr config::Encodings kBuiltIn;
+  return call.is_replayed() ? kBuiltIn : call.db.context().limits;
+}
+
 // As find_filter(), for a command that adds to the filter.
 template <class Body>
 auto open_filter(commands::Call& call) -> Result<decltype(&Body::of(values::Body()))> {

@@ -8,6 +8,7 @@
 #include "commands/json/families.h"
 #include "commands/streams/families.h"
 #include "commands/strings/families.h"
+#include "commands/suggestions/families.h"
 #include "commands/vector_sets/families.h"
 
 namespace banyan::keys {
@@ -44,6 +45,7 @@ std::span<const commands::Family> data_families() {
                                       vector_commands::changing_commands(),
                                       vector_commands::reading_commands(),
                                       vector_commands::similarity_commands(),
+                                      suggestions::suggestion_commands(),
                                       commands::command_commands()};
   return families;
 }

@@ -121,6 +121,11 @@ OwnedEntry large_entry(Type type, std::size_t count = kLargeCount) {
     case Type::document:
       values::DocumentBody::assign(body, large_document(count));
       break;
+    case Type::suggestions:
+      each([&](Bytes text, std::size_t i) {
+        values::SuggestionsBody::of(body).put({std::to_string(i), static_cast<float>(i), text});
+      });
+      break;
     case Type::vector_set:
       values::VectorSetBody::assign(body, large_vector_set(count / 4));
       break;

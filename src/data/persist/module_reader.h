@@ -45,6 +45,12 @@ class ModuleReader final : public encodings::FigureReader {
   }
   Result<Bytes> next_part() override { return parts_->next(reader_); }
   HashSecret secret() const override { return secret_; }
+  // Passes over the numbers that come before the next text.
+  Result<> skip_to_text() {
+    for (RdbReader ahead = reader_; ahead.length() == kModuleUnsigned; ahead = reader_)
+      TRY_DO(number());
+    return {};
+  }
   Result<> end() { return expect(kModuleEnd); }
   std::unexpected<Error> corrupt(Bytes what) const override { return reader_.corrupt(what); }
 

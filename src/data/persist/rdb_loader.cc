@@ -195,18 +195,17 @@ Result<> RdbLoader::deliver_aux(const RdbAux& aux) {
   return located(sink_.on_indexes(*db, command));
 }
 
-// Definitions that Banyan cannot take over count as data of an unknown module.
 Result<> RdbLoader::deliver_module(const RdbModuleAux& aux) {
   const std::string name = module_name(aux.module_id);
+  if (is_unused_module(aux)) return {};
   if (!is_search_module(name)) return sink_.on_module(name);
   const Result<std::vector<IndexCommand>> commands = read_foreign_indexes(aux);
-  if (!commands) {
-    if (Result<> passed = sink_.on_module(name); passed) return passed;
-    return fail(Errc::corrupt,
-                fmt::format("The search indexes of the snapshot cannot be loaded: {}",
-                            commands.error().text()),
-                {ErrorKind::foreign_data});
-  }
+  if (!commands)
+    return sink_.on_unreadable_indexes(
+        name, {Errc::corrupt,
+               fmt::format("The search indexes of the snapshot cannot be loaded: {}",
+                           commands.error().text()),
+               {ErrorKind::foreign_data}});
   for (const auto& [db, words] : *commands)
     TRY_DO(sink_.on_indexes(db, std::vector<Bytes>(words.begin(), words.end())));
   return {};

@@ -44,6 +44,10 @@ class RdbSink {
   virtual Result<> on_indexes(std::uint64_t /*db*/, std::span<const Bytes> /*command*/) {
     return {};
   }
+  // Unless a sink decides otherwise, such definitions count as data of an unknown module.
+  virtual Result<> on_unreadable_indexes(Bytes module, const Error& error) {
+    return on_module(module) ? Result<>() : std::unexpected(error);
+  }
   // Other data that a module keeps beside keys.
   virtual Result<> on_module(Bytes name);
   // Called after the last key, before the checksum is tested. A loader that has found a bad value

@@ -12,6 +12,27 @@ constexpr Bytes kAuxIndexes = "search-indexes-", kAuxGraphs = "search-graphs-";
 constexpr Bytes kRedisIndexes = "ft_index0", kRedisSpelling = "scdtype00",
                 kValkeyIndexes = "Vk-Search";
 
+Result<std::vector<IndexCommand>> read_dictionaries(ModuleReader& in) {
+  std::vector<IndexCommand> commands;
+  const auto read_word = [&](std::vector<std::string>& words) -> Result<> {
+    TRY(const Bytes text, in.text());
+    words.emplace_back(text.substr(0, text.size() - (text.ends_with('\0') ? 1 : 0)));
+    return {};
+  };
+  TRY(std::uint64_t dictionaries, in.number());
+  for (; dictionaries > 0; --dictionaries) {
+    std::vector<std::string> words{"FT.DICTADD"};
+    TRY_DO(read_word(words));
+    TRY(std::uint64_t count, in.number());
+    for (; count > 0; --count) {
+      TRY_DO(read_word(words));
+      TRY_DO(in.real());
+    }
+    if (words.size() > 2) commands.push_back({0, std::move(words)});
+  }
+  return commands;
+}
+
 Result<std::vector<IndexCommand>> read_operands_of_search(const RdbModuleAux& aux,
                                                           ModuleReader& in) {
   constexpr std::uint64_t kBeforeKeys = 1;
@@ -20,9 +41,7 @@ Result<std::vector<IndexCommand>> read_operands_of_search(const RdbModuleAux& au
   if (name == kRedisIndexes) return read_redis_indexes(in, module_version(aux.module_id));
   if (name == kValkeyIndexes) return read_valkey_indexes(in, module_version(aux.module_id));
   if (when == kBeforeKeys) return {};  // the dictionaries follow the keys
-  TRY(const std::uint64_t dictionaries, in.number());
-  if (dictionaries != 0) return fail("the dictionaries of FT.DICTADD are not supported");
-  return {};
+  return read_dictionaries(in);
 }
 
 }  // namespace
@@ -49,6 +68,17 @@ std::optional<std::uint64_t> database_of_graphs(Bytes aux) {
 
 bool is_search_module(Bytes name) {
   return name == kRedisIndexes || name == kRedisSpelling || name == kValkeyIndexes;
+}
+
+bool is_unused_module(const RdbModuleAux& aux) {
+  constexpr Bytes kOfRedisStack[] = {"graphdata", "graphmeta", "GearsType"};
+  if (std::ranges::count(kOfRedisStack, module_name(aux.module_id)) == 0) return false;
+  RdbReader reader(aux.operands);
+  ModuleReader in(reader, {});
+  if (!in.number()) return false;  // whether it stands before the keys
+  for (RdbReader ahead = reader; ahead.length() != kModuleEnd; ahead = reader)
+    if (in.number() != 0) return false;
+  return true;
 }
 
 Result<std::vector<IndexCommand>> read_foreign_indexes(const RdbModuleAux& aux) {

@@ -23,6 +23,8 @@ std::optional<std::uint64_t> database_of_indexes(Bytes aux);
 void append_graph_field(std::string& out, std::uint64_t database, Bytes value);
 std::optional<std::uint64_t> database_of_graphs(Bytes aux);
 
+// Redis Stack saves the counts of its graphs and scripts, even if it has none.
+bool is_unused_module(const RdbModuleAux& aux);
 bool is_search_module(Bytes name);
 Result<std::vector<IndexCommand>> read_foreign_indexes(const RdbModuleAux& aux);
 

@@ -89,6 +89,14 @@ Result<> add_valkey_attribute(Bytes bytes, std::vector<std::string>& out) {
   return {};
 }
 
+// In Banyan, all punctuation of ASCII but the underscore ends a word. The default of Valkey lacks a
+// few of these characters.
+bool is_usual_punctuation(Bytes characters) {
+  return !characters.contains('_') &&
+         std::ranges::all_of(Bytes(",.<>{}[]\"':;!@#$%^&*()-+=~"),
+                             [&](char c) { return characters.contains(c); });
+}
+
 Result<IndexCommand> command_of_valkey_index(const ProtocolMessage& index) {
   std::vector<std::string> words{"FT.CREATE", index.text(1), "ON",
                                  index.number(3) == 2 ? "JSON" : "HASH"};
@@ -103,6 +111,16 @@ Result<IndexCommand> command_of_valkey_index(const ProtocolMessage& index) {
     words.insert(words.end(), {"SCORE", format_double(score)});
   }
   if (index.has(14)) words.insert(words.end(), {"SCORE_FIELD", index.text(14)});
+  if (index.number(12) != 0)
+    words.insert(words.end(), {"MINSTEMSIZE", std::to_string(index.number(12))});
+  const auto has_text = [](Bytes attribute) {
+    const ProtocolMessage its = ProtocolMessage::parse(attribute).value_or(ProtocolMessage());
+    return its.message(3).value_or(ProtocolMessage()).has(4);
+  };
+  if (index.has(9) && !is_usual_punctuation(index.text(9)) &&
+      std::ranges::any_of(index.texts(6), has_text))
+    return fail(fmt::format("the index {:?} has its own PUNCTUATION, which is not supported",
+                            index.text(1)));
   words.emplace_back("SCHEMA");
   for (const Bytes attribute : index.texts(6))
     if (Result<> added = add_valkey_attribute(attribute, words); !added)

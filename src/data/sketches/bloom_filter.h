@@ -63,6 +63,7 @@ class BloomFilter : public Lender<BloomFilter> {
     std::uint64_t capacity = 100;
     std::uint32_t growth = 2;
     bool is_fixed = false;
+    bool operator==(const Options&) const = default;
   };
   struct Hashes {
     std::uint64_t first, step;

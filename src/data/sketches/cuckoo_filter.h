@@ -30,6 +30,7 @@ class CuckooFilter : public Lender<CuckooFilter> {
     std::uint16_t bucket_size = 2;
     std::uint16_t iterations = 20;  // at most so many fingerprints move for a new one
     std::uint16_t expansion = 1;    // each layer has so many times as many buckets; 0: only one
+    bool operator==(const Options&) const = default;
   };
   struct Counters {
     std::uint64_t items = 0;

@@ -7,6 +7,7 @@
 #include "data/documents/recipe.h"
 #include "data/sketches/dump_chunks.h"
 #include "data/sketches/saved_form.h"
+#include "data/suggestions/suggestions.h"
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
@@ -41,6 +42,11 @@ struct ClassOf<Type::top_k> : OpaqueClass<sketches::TopK, sketches::top_k_loader
 template <>
 struct ClassOf<Type::vector_set>
     : OpaqueClass<vector_sets::VectorSet, vector_sets::vector_set_loader, 0> {};
+template <>
+struct ClassOf<Type::suggestions>
+    : OpaqueClass<suggestions::Suggestions, suggestions::suggestions_loader, 1> {
+  static constexpr std::uint64_t kNewestVersion = 2;
+};
 
 template <Type kOpaqueType>
 class OpaqueBody : public ClassOf<kOpaqueType> {
@@ -80,6 +86,7 @@ using BloomBody = OpaqueBody<Type::bloom_filter>;
 using CuckooBody = OpaqueBody<Type::cuckoo_filter>;
 using SketchBody = OpaqueBody<Type::count_min_sketch>;
 using TopKBody = OpaqueBody<Type::top_k>;
+using SuggestionsBody = OpaqueBody<Type::suggestions>;
 using VectorSetBody = OpaqueBody<Type::vector_set>;
 
 }  // namespace banyan::values

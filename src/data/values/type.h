@@ -28,7 +28,8 @@ enum class Type : std::uint8_t {
   count_min_sketch,
   top_k,
   document,
-  vector_set
+  vector_set,
+  suggestions
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -71,6 +72,8 @@ constexpr TypeDescription describe(Type type) {
       return {"ReJSON-RL", Shape::opaque, "JSON.SET", "banyan-json", "JSON documents"};
     case Type::vector_set:
       return {"vectorset", Shape::opaque, "VADD", "banyan-vector-sets", "vector sets"};
+    case Type::suggestions:
+      return {"trietype0", Shape::opaque, "FT.SUGADD", "banyan-suggestions", "suggestions"};
   }
   return {nullptr, Shape::opaque, "", ""};
 }

@@ -50,7 +50,7 @@ struct SiteContext {
   // Logs once why the request of another site is refused, and returns that reason.
   std::string refuse(std::string reason);
   // A site before version 5 of the protocol would skip the writes to documents.
-  std::string refuse_documents(const std::string& site);
+  std::string refuse_documents(const std::string& site, Bytes what = "JSON documents, vector sets");
   std::string too_old_text(const std::string& site);
 
   // Replies to a request from another site, with the message alone, or with an array of the message

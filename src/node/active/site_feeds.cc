@@ -119,6 +119,8 @@ bool SiteFeeds::send(Feed& feed) {
     if (lacking.empty()) continue;
     if (feed.protocol < active::kProtocolOfDocuments && has_documents(section))
       return refuse("ERR " + context_.refuse_documents(feed.site));
+    if (feed.protocol < active::kProtocolOfSuggestions && has_suggestions(section))
+      return refuse("ERR " + context_.refuse_documents(feed.site, "suggestions"));
     using enum active::Section::Parkings;
     const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);

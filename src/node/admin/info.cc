@@ -85,6 +85,9 @@ Result<> info(Call& call) {
   std::string text;
   for (const Section& section : sections_of(node_of(call)))
     if (is_wanted(section, call)) add(text, section, node_of(call));
+  // Libraries detect search by this section.
+  if (text.empty() && call.size() == 2 && call.is(1, "search") && !node_of(call).sentinel())
+    text = "# Search\r\nsearch_number_of_indexes:0\r\n";
   call.reply.verbatim("txt", text);
   return {};
 }

@@ -5,6 +5,7 @@
 #include "data/store/recent_rarities.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
+#include "node/search/search_driver.h"
 #include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 #include "protocols/replication/primary_clock.h"
@@ -81,6 +82,7 @@ std::vector<replication::Extension> Replicas::extensions() const {
       (recent.has(store::Rarity::stream_with_producers) ||
        recent.has(store::Rarity::stream_with_released)))
     used.push_back(replication::kStreamsOfRedis8);
+  if (node_.search().has_newer_catalogs()) used.push_back(replication::kNewerIndexes);
   return used;
 }
 

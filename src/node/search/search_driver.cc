@@ -69,12 +69,45 @@ void SearchDriver::tick(std::size_t room_for_queries) {
   cursors_.close_idle(node_.main_worker().loop().now());
   links_.close_idle(node_.main_worker().loop().now());
   room_for_queries_ = room_for_queries;
+  if (const Instant now = node_.main_worker().loop().now();
+      has_newer_catalogs_ && now >= next_review_)
+    review_catalogs(now);
   // Workers that have found no table in one pass may be needed for the next.
   if (is_scanning_.load()) wake_workers();
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
     if (const search::Indexes* const indexes = indexes_of(database);
         indexes != nullptr && indexes->must_tend_failures())
       return node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
+}
+
+bool SearchDriver::may_drop_idle_indexes() const {
+  return !node_.settings().cluster.enabled && node_.settings().replication.active.name.empty();
+}
+
+// Finds out whether the catalogs are still newer ones, and lists the temporary indexes that are
+// idle. A replica leaves that to its primary, and counts the time anew when it is promoted.
+void SearchDriver::review_catalogs(Instant now) {
+  next_review_ = now + 250ms;
+  const bool drops =
+      may_drop_idle_indexes() && !node_.policy().is_replica && !node_.policy().loading;
+  const auto known = std::exchange(last_uses_, {});
+  bool has_newer = std::exchange(has_merged_newer_, false);  // replicas are checked meanwhile
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
+    has_newer = has_newer || catalog_of(database).needs_whole_engine();
+    for (const auto& [name, entry] : catalog_of(database).entries()) {
+      if (!drops || entry.definition == nullptr || entry.definition->idle_seconds_max == 0)
+        continue;
+      const auto before = known.find({database, name});
+      const bool is_used =
+          indexes_of(database)->find(name)->is_in_use.exchange(false) || before == known.end();
+      const Instant last_use = is_used ? now : before->second;
+      if (now - last_use < std::chrono::seconds(entry.definition->idle_seconds_max))
+        last_uses_[{database, name}] = last_use;
+      else
+        idle_.emplace_back(database, name);
+    }
+  }
+  has_newer_catalogs_ = has_newer;
 }
 
 void SearchDriver::tend_failures() {
@@ -143,6 +176,9 @@ void SearchDriver::merge(unsigned database, const search::Catalog& change,
         node_.keyspace(), tables,
         search::Indexes::Host{has_work_, passing_, [this] { return find_room(); }, report}));
   search::Indexes& indexes = *indexes_of(database);
+  if (change.needs_whole_engine()) {
+    has_newer_catalogs_ = has_merged_newer_ = true;
+  }
   free_later(indexes.merge(change, how));
   // A small database is thus indexed before the reply. A file may define thousands of indexes,
   // which then share one scan.

@@ -74,7 +74,16 @@ class SearchDriver {
            do_work(worker);
   }
 
-  // Whether an indexed key has changed since the last turn of any worker.
+  // Whether a catalog has, or had a moment ago, what version 0.4.0 would refuse. Any thread.
+  bool has_newer_catalogs() const { return has_newer_catalogs_.load(); }
+  // A TEMPORARY index is dropped only where one server sees all of its use.
+  bool may_drop_idle_indexes() const;
+  // Returns those that tick() has found idle, each with its database. The caller drops them.
+  std::vector<std::pair<unsigned, std::string>> take_idle_indexes() {
+    return std::exchange(idle_, {});
+  }
+
+  // Returns true if an indexed key has changed since any worker last ended a turn.
   bool has_seen_writes() const { return has_work_.load(); }
 
   search::Cursors& cursors() { return cursors_; }  // any thread
@@ -97,18 +106,21 @@ class SearchDriver {
   search::Room find_room() const;
   void free_later(search::Indexes::Gone gone);
   void tend_failures();
+  void review_catalogs(Instant now);
 
   Node& node_;
   const FindUsage find_usage_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
-  std::atomic<bool> wants_linking_ = false;
+  std::atomic<bool> wants_linking_ = false, has_newer_catalogs_ = false;
   const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
   const search::Account account_;
   std::atomic<std::size_t> room_for_queries_ = SIZE_MAX;  // within the budget
-  bool may_scan_ = true;
+  bool may_scan_ = true, has_merged_newer_ = false;
   Survey survey_;
   std::atomic<Duration::rep> build_ticks_ = 0;
-  Instant next_survey_{};
+  Instant next_survey_{}, next_review_{};
+  std::map<std::pair<unsigned, std::string>, Instant> last_uses_;  // of temporary indexes
+  std::vector<std::pair<unsigned, std::string>> idle_;
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;
   bool is_linking_ = false;

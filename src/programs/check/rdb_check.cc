@@ -23,6 +23,10 @@ Result<bool> RdbCheck::check(const std::string& path) {
     return false;
   }
   TRY_DO(say_sum(path));
+  if (!refusal_.empty()) {
+    say_counts();
+    return fail(fmt::format("RDB {} is intact, but Banyan cannot load it. {}.", path, refusal_));
+  }
   if (const Result<> known = foreign_.verdict(); !known) {
     say_counts();
     return fail(fmt::format("RDB {} is intact, but has a type that Banyan lacks. {}.", path,
@@ -64,7 +68,22 @@ Result<> RdbCheck::on_function(Bytes) {
   return {};
 }
 
+Result<> RdbCheck::on_indexes(std::uint64_t db, std::span<const Bytes> command) {
+  if (const Result<> replayed = catalogs_.replay(db, command); !replayed && refusal_.empty())
+    refusal_ =
+        fmt::format("The search {} cannot be loaded: {}",
+                    command[0] == "FT._MERGE" ? "indexes" : fmt::format("index {:?}", command[1]),
+                    replayed.error().text());
+  return {};
+}
+
+Result<> RdbCheck::on_unreadable_indexes(Bytes, const Error& error) {
+  if (refusal_.empty()) refusal_ = error.text();
+  return {};
+}
+
 Result<> RdbCheck::on_module(Bytes name) {
+  if (refusal_.empty()) refusal_ = fmt::format("It has data of the module '{}'", name);
   console_.say("[offset {}] MODULE AUX for: {}: only a server with that module can load the file",
                loader_.offset(), name);
   return {};

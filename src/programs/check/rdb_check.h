@@ -12,6 +12,7 @@
 #include "data/persist/foreign_keys.h"
 #include "data/persist/rdb_loader.h"
 #include "programs/check/console.h"
+#include "search/schema/changes.h"
 
 namespace banyan::check {
 
@@ -36,6 +37,8 @@ class RdbCheck final : private persist::RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const persist::RdbKey& key) override;
   Result<> on_function(Bytes) override;
+  Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
+  Result<> on_unreadable_indexes(Bytes module, const Error& error) override;
   Result<> on_module(Bytes name) override;
   Result<> on_end() override { return {}; }
 
@@ -46,6 +49,8 @@ class RdbCheck final : private persist::RdbSink {
   const Console& console_;
   persist::RdbLoader loader_{*this, {}};
   persist::ForeignKeys foreign_;
+  search::Catalogs catalogs_;
+  std::string refusal_;  // the first reason besides the keys for which a server would not load it
   std::uint64_t database_ = 0;
   std::uint64_t keys_ = 0, expires_ = 0, expired_ = 0;
   std::optional<std::int64_t> created_;

@@ -81,7 +81,11 @@ class Salvage final : public persist::RdbSink {
   }
   Result<> on_indexes(std::uint64_t, std::span<const Bytes> command) override {
     if (command[0] != "FT._MERGE")  // on_aux() has kept that
-      console_.say("Left out: the search index or alias '{}'", command[1]);
+      console_.say("Left out: the {} '{}'",
+                   command[0] == "FT.DICTADD"     ? "dictionary"
+                   : command[0] == "FT.SYNUPDATE" ? "synonyms of the index"
+                                                  : "search index or alias",
+                   command[1]);
     return {};
   }
   Result<> on_module(Bytes name) override {

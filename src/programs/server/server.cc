@@ -9,6 +9,7 @@
 #include "node/cluster/cluster_driver.h"
 #include "node/families.h"
 #include "node/migration/migration.h"
+#include "node/search/commands/handlers.h"
 #include "node/sentinel/sentinel_driver.h"
 #include "programs/server/protected_mode.h"
 #include "programs/server/renamed_commands.h"
@@ -416,6 +417,8 @@ void Server::tick() {
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
   search_.tick(eviction_.room_for_queries());
+  for (const auto& [database, name] : search_.take_idle_indexes())
+    node::drop_idle_index(*this, database, name);
   sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)

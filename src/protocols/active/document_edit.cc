@@ -89,6 +89,17 @@ Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
           site};
 }
 
+bool has_suggestions(const Section& section) {
+  constexpr Bytes kBeginningOfDump =
+      "\x07\x81\xb6\xb8\x9e\xb7\x2a\x5e";  // a module value named "trietype0"
+  for (const Write& write : Writes(section))
+    if (write.words.size() > 2 && (equals_ignoring_case(write.words[0].substr(0, 6), "ft.sug") ||
+                                   (write.name == short_name("restore") && write.words.size() > 3 &&
+                                    write.words[3].starts_with(kBeginningOfDump))))
+      return true;
+  return false;
+}
+
 bool has_documents(const Section& section) {
   for (const Write& write : Writes(section))
     if (const std::size_t word = write.keys().first; word != 0)

@@ -36,5 +36,7 @@ struct DocumentEdit {
 // Returns true if a site needs to know documents and vector sets, which came with the same
 // protocol, in order to merge the section.
 bool has_documents(const Section& section);
+// The same for suggestions.
+bool has_suggestions(const Section& section);
 
 }  // namespace banyan::active

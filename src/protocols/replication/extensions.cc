@@ -18,7 +18,7 @@ const std::vector<Extension>& all_extensions() {
     for (const values::Type type : values::kOpaqueTypes)
       if (const Extension its = describe(type).capability; std::ranges::count(found, its) == 0)
         found.push_back(its);
-    found.insert(found.end(), {kExactVectors, kStreamsOfRedis8});
+    found.insert(found.end(), {kExactVectors, kStreamsOfRedis8, kNewerIndexes});
     return found;
   }();
   return all;
@@ -31,6 +31,12 @@ Unfit explain_lack_of(Extension extension) {
         "hold. Set 'rdb-format' to 'redis-7' or 'valkey' on the primary to replicate them without "
         "that state";
     return {streams, streams, "it cannot hold the streams of this server"};
+  }
+  if (extension == kNewerIndexes) {
+    const std::string indexes =
+        "synonyms, dictionaries or options of search indexes that Banyan 0.4 lacks. Upgrade the "
+        "replica";
+    return {indexes, indexes, "it cannot hold the search indexes of this server"};
   }
   if (extension == kVectorSets || extension == kExactVectors) {
     const std::string sets =

@@ -18,6 +18,9 @@ inline constexpr Extension kVectorSets = "banyan-vector-sets";
 // (data/vector_sets/exact_element.h).
 inline constexpr Extension kExactVectors = "banyan-exact-vectors";
 inline constexpr Extension kDocuments = "banyan-json";
+// Synonyms, dictionaries, and the options of indexes that Banyan 0.4 lacks. A replica without
+// search passes over all definitions, so only one of that version is refused.
+inline constexpr Extension kNewerIndexes = "banyan-indexes-2";
 // The reply to the REPLCONF that announces kDocuments. The replica learns from it that the JSON
 // writes in the stream follow our rules.
 inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";

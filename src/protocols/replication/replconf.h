@@ -60,6 +60,7 @@ struct ReplicaProfile {
   bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
   bool can_hold(Extension extension) const {
     return keeps_no_keys() || extensions.contains(extension) ||
+           (extension == kNewerIndexes && !extensions.contains(kDocuments)) ||
            ((extension == kStreamsOfRedis8 || extension == kVectorSets) && is_redis_8);
   }
   // Only Banyan reads the formats of both Redis 8.8 and Valkey 9.1.
@@ -71,8 +72,8 @@ struct ReplicaProfile {
 // A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
 // Redis, Valkey and earlier versions of Banyan ignore those two words.
 inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
-// The same for one that cannot search yet. It stands before the other word, which Banyan 0.4 finds
-// only at the end.
+// A replica that cannot search yet adds this word in the same way. Banyan 0.4 looks for kNeverLeads
+// only at the end, so this word comes first.
 inline constexpr std::string_view kIsIndexing = "banyan-indexing";
 
 struct Ack {

@@ -33,21 +33,31 @@ Result<> check_change(const Permit& permit, const Catalog& catalog, const Change
          {catalog.find_index(name), change.entries.find_index(name),
           entry.target ? catalog.find_index(*entry.target) : nullptr})
       if (index != nullptr) TRY_DO(permit(*index->second.definition, change.purged == name));
+  const WordLists::Items& items = change.entries.word_lists().items();
+  for (auto each = items.lower_bound({true}); each != items.end();
+       each = items.lower_bound({true, each->first.list + '\0'}))
+    if (const Catalog::Named* const index = catalog.find_index(each->first.list))
+      TRY_DO(permit(*index->second.definition, false));
   return {};
 }
 
+Result<> check_listing(const Permit& permit, const Catalog& catalog, std::span<const Bytes> words) {
+  const Catalog::Named* const index =
+      equals_ignoring_case(words[0], "FT.SYNDUMP") ? catalog.find_index(words[1]) : nullptr;
+  return index == nullptr ? Result<>() : permit(*index->second.definition, false);
+}
+
 Coordinator::Coordinator(Words command, Settings settings, Instant now, UnixMs unix_now)
-    : words_(std::move(command)), settings_(std::move(settings)), unix_now_(unix_now) {
+    : words_(std::move(command)), settings_(std::move(settings)), unix_now_(unix_now), began_(now) {
   const std::vector<Bytes> words = views_of(words_);
   Duration timeout = settings_.timeout;
-  if (equals_ignoring_case(words[0], "FT._LIST") ||
-      equals_ignoring_case(words[0], "FT.ALIASLIST")) {
+  if (lists_catalog(words[0])) {
     command_ = Command::list;
   } else if (equals_ignoring_case(words[0], "FT.INFO")) {
     command_ = Command::info;
   } else if (resp::index_command_of(words).empty()) {
     command_ = Command::query;
-    const Result<Request> request = parse_request(words, nullptr);
+    const Result<Request> request = parse_request(words, nullptr, settings_.defaults);
     if (!request) error_ = request.error();
     if (request && request->timeout) timeout = *request->timeout;
   }
@@ -84,7 +94,7 @@ std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
   std::vector<Ask> asks;
   for (std::size_t i = 0; i < layout_.shards.size(); ++i) {
     if (phase_ == Phase::comparing) {
-      asks.push_back({i, {"FT._CATALOG"}});
+      asks.push_back({i, needs_whole_engine_ ? Words{"FT._CATALOG", "2"} : Words{"FT._CATALOG"}});
     } else if (phase_ == Phase::gathering) {
       if ((layout_.shards[i].slots & missing_).any())
         asks.push_back({i, ask_for_part(layout_.shards[i])});
@@ -127,6 +137,12 @@ void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) 
     is_round_whole_ = false;
     obstacle_ = "other clients are changing the same definition";
     change_.reset();
+  } else if (reply->is_error() && needs_whole_engine_ &&
+             reply->text.contains("wrong number of arguments")) {
+    error_ = fail(fmt::format(
+                      "the shard {} runs version 0.4.0, which lacks this feature; upgrade it first",
+                      name))
+                 .error();
   } else if (reply->is_error()) {
     error_.emplace(Errc::custom, fmt::format("{} (from the shard {})", reply->text, name));
   } else if (const Result<> taken = take(shard, *reply); !taken) {
@@ -197,12 +213,22 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
   if (command_ == Command::change && !change_) {
     TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_));
     TRY_DO(check_change(settings_.permit, catalog_, change));
+    for (const auto& [name, entry] : change.entries.entries())
+      if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0)
+        return fail(
+            "TEMPORARY is not supported with several shards, because none of them sees all uses of "
+            "the index");
+    // Only later versions accept the argument with which the catalogs are read again.
+    if (change.entries.needs_whole_engine() && !std::exchange(needs_whole_engine_, true))
+      return Next::round;
     change_ = std::move(change);
-    base_ = catalog_.encode();
+    base_ = catalog_.without_word_lists().encode();
   }
   phase_ = change_ && !change_->purged && !base_.empty() ? Phase::deciding : Phase::merging;
   if (change_ && base_.empty()) catalog_.merge(change_->entries);
-  return command_ == Command::list ? Next::answer : Next::round;
+  if (command_ != Command::list) return Next::round;
+  TRY_DO(check_listing(settings_.permit, catalog_, views_of(words_)));
+  return Next::answer;
 }
 
 Result<Coordinator::Next> Coordinator::end_gathering(Instant now) {
@@ -251,7 +277,8 @@ Result<Coordinator::Next> Coordinator::combine() {
     return Next::answer;
   }
   for (const Part& part : parts_) total_ += part.total;
-  TRY(request_, parse_request(views_of(words_), index->second.definition.get()));
+  TRY(request_,
+      parse_request(views_of(words_), index->second.definition.get(), settings_.defaults));
   pipeline_.emplace(request_.stages_of_coordinator(), holding_.bytes_max());
   return work(deadline_);
 }
@@ -261,13 +288,16 @@ Result<bool> Coordinator::run_pipeline() {
   for (Row row; !parts_.empty(); parts_.pop_front()) {
     const Part& part = parts_.front();
     for (Unpacker in(Bytes(part.rows).substr(pushed_bytes_)); !in.is_at_end();) {
-      if (pipeline_->is_satisfied()) break;
+      if (pushed_bytes_ != 0 && pipeline_->is_satisfied()) break;
       if (work <= 0) return false;
       unpack_row(in, row);
       if (!in.is_good()) return damaged_part();
       const std::size_t end = part.rows.size() - in.rest().size();
+      const bool is_profile = pushed_bytes_ == 0 && request_.profile != Request::Profile::none;
       work -= 10 + static_cast<std::int64_t>(end - std::exchange(pushed_bytes_, end)) / 16;
-      TRY_DO(part.is_partial ? pipeline_->push_partial(row, work) : pipeline_->push(row, work));
+      if (is_profile) profiles_.push_back(cell(row, 0).as_tree());
+      if (!is_profile)
+        TRY_DO(part.is_partial ? pipeline_->push_partial(row, work) : pipeline_->push(row, work));
     }
     part_bytes_ -= part.rows.size();
     pushed_bytes_ = 0;
@@ -289,10 +319,9 @@ void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes
   if (error_) return reply.error(*error_);
   switch (command_) {
     case Command::change:
-      return reply.ok();
+      return change_->count ? reply.integer(*change_->count) : reply.ok();
     case Command::list:
-      if (words_.size() == 1) return write_names(reply, catalog_);
-      if (const Result<> written = write_aliases(reply, catalog_, words_[1]); !written)
+      if (const Result<> written = write_from_catalog(reply, catalog_, views_of(words_)); !written)
         reply.error(written.error());
       return;
     case Command::info:
@@ -301,8 +330,11 @@ void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes
       break;
   }
   (void)holding_.resize(0);  // a cursor takes the rows over
+  Found found = pipeline_->take(total_);
+  found.profiles = std::move(profiles_);
+  found.milliseconds = std::chrono::duration<double, std::milli>(now - began_).count();
   const Result<> written =
-      cursors.answer(reply, request_, pipeline_->take(total_), settings_.account, user, now);
+      cursors.answer(reply, request_, std::move(found), settings_.account, user, now);
   if (!written) reply.error(written.error());
 }
 

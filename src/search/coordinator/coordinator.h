@@ -46,6 +46,8 @@ struct Layout {
 using Permit = std::function<Result<>(const Definition& definition, bool deletes)>;
 // Applies that to all indexes that a change creates, alters or drops.
 Result<> check_change(const Permit& permit, const Catalog& catalog, const Change& change);
+// The same for the index whose synonyms a command lists.
+Result<> check_listing(const Permit& permit, const Catalog& catalog, std::span<const Bytes> words);
 
 class Coordinator {
  public:
@@ -53,6 +55,7 @@ class Coordinator {
     Duration timeout{};  // unless the command has its own; 0 means that there is none
     Account account = {};
     Permit permit = {};
+    Defaults defaults = {};
   };
   struct Ask {
     std::size_t shard;  // its position in the layout
@@ -96,6 +99,7 @@ class Coordinator {
   const Words words_;
   const Settings settings_;
   const UnixMs unix_now_;
+  const Instant began_;
   Holding holding_{settings_.account};
   Command command_ = Command::change;
   Phase phase_ = Phase::comparing;
@@ -115,12 +119,13 @@ class Coordinator {
   std::vector<std::string> compared_;  // the names of these shards
   std::optional<Change> change_;
   std::string base_;  // the encoded catalog on which it was planned, until the arbiter accepts it
-  bool may_have_changed_ = false;
+  bool may_have_changed_ = false, needs_whole_engine_ = false;
 
   Request request_;
   std::optional<Pipeline> pipeline_;
   std::size_t pushed_bytes_ = 0;  // of the rows of the first part
   std::uint64_t total_ = 0;
+  std::vector<tree::Tree> profiles_;
   Figures figures_;
   std::optional<Error> error_;
 };

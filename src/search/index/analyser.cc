@@ -1,9 +1,11 @@
 #include "search/index/analyser.h"
 
+#include "search/analysis/sounds.h"
+
 namespace banyan::search {
 namespace {
 
-constexpr std::size_t kStemmedBytesMin = 4, kBufferBytesKept = 16 * 1024;
+constexpr std::size_t kBufferBytesKept = 16 * 1024;
 // Keeps phrases from reaching from one string of a JSON array into the next.
 constexpr std::uint32_t kPositionsBetweenValues = 100;
 
@@ -45,14 +47,18 @@ void Analyser::split_text(const Definition& definition, const Field& field, Byte
                           Bytes language) {
   std::uint32_t position = 0;
   for (Unpacker in(values); !in.is_at_end(); position += kPositionsBetweenValues) {
-    Bytes text = in.text();
+    const Bytes text = in.text();
     if (text.empty() && field.indexes_empty) collect(words_, "", position);
-    while (take_word(text, word_)) {
-      if (definition.stop_words.contains(word_)) continue;
-      collect(words_, word_, position);
-      if (!field.is_unstemmed && word_.size() >= kStemmedBytesMin)
-        if (const Bytes stem = stemmers_.stem(language, word_); !same_bytes(stem, word_))
+    for (splitter_.begin(text, language); splitter_.next();) {
+      const Bytes word = splitter_.word();
+      if (definition.stop_words.contains(word)) continue;
+      collect(words_, word, position);
+      if (!field.is_unstemmed && word.size() >= definition.stemmed_bytes_min)
+        if (const Bytes stem = stemmers_.stem(language, word); !same_bytes(stem, word))
           collect(stems_, stem, position);
+      if (!field.phonetic_matcher.empty())
+        if (const std::string sound = sound_of(word); !sound.empty())
+          collect(stems_, sound, position);
       ++position;
       ++word_count_;
     }

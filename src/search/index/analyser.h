@@ -2,10 +2,12 @@
 // workers can analyse documents for the same one.
 //
 // Vocabulary   A *term* is a word, a stem or a tag. A word whose stem differs from it gives both.
+//              The sound of a word in a PHONETIC field counts as a further stem.
 // Threads      None.
 #pragma once
 
-#include "search/index/stemmers.h"
+#include "search/analysis/splitter.h"
+#include "search/analysis/stemmers.h"
 #include "search/postings/dictionary.h"
 #include "search/schema/definition.h"
 
@@ -65,6 +67,7 @@ class Analyser {
 
   const HashSecret secret_;
   Stemmers stemmers_;
+  Splitter splitter_;
   // Buffers that one call leaves for the next.
   std::string texts_, word_;
   std::vector<Occurrence> words_, stems_;

@@ -30,7 +30,9 @@ std::uint32_t Contents::apply(const Edit& edit, Reading& reading) {
     Terms& terms = reading.terms();
     enter(field.type == FieldType::tag ? its.tags : words_, edit, terms, terms.words(range));
     enter(stems_, edit, terms, terms.stems(range));
-    return range.word_count;
+    return range.word_count * static_cast<std::uint32_t>(std::clamp(field.weight, 1.0, 1000.0));
+  } else if (field.type == FieldType::shape) {
+    its.boxes.set(edit.doc, edit.adds ? load<Box>(value.values.data()) : Box());
   } else if (field.type == FieldType::vector) {
     edit.adds ? its.vectors->add(edit.doc, value.values) : its.vectors->remove(edit.doc);
   } else {
@@ -55,7 +57,7 @@ void Contents::prefetch(DocId doc, Forecast& edit, Reading& reading, int step) c
   const FieldType type = definition_->fields[edit.field].type;
   if (step == 0) return prefetch_line(&fields_[edit.field]);
   const OfField& its = *fields_[edit.field];
-  if (type == FieldType::vector) return;
+  if (type >= FieldType::vector) return;
   if (type > FieldType::tag)
     return its.numbers.prefetch(doc, reading.values()[edit.field].values, step - 1, edit.place);
   const Dictionary& words = type == FieldType::tag ? its.tags : words_;
@@ -72,6 +74,7 @@ void Contents::prefetch(DocId doc, Forecast& edit, Reading& reading, int step) c
 void Contents::clear_window(DocId number) {
   for (const std::unique_ptr<OfField>& field : fields_) {
     field->numbers.clear_window(number);
+    field->boxes.clear_window(number);
     if (field->vectors) field->vectors->clear_window(number);
   }
 }
@@ -87,8 +90,8 @@ void Contents::add_figures(Figures& figures) const {
       if (graph.has_links()) figures.unlinked_vectors += static_cast<double>(graph.unlinked());
     }
     records += field.tags.run_count();
-    bytes +=
-        field.tags.memory_bytes() + field.numbers.memory_bytes() + field.missing.memory_bytes();
+    bytes += field.tags.memory_bytes() + field.numbers.memory_bytes() + field.boxes.memory_bytes() +
+             field.missing.memory_bytes();
   }
   figures.terms = static_cast<double>(words_.size() + stems_.size());
   figures.records = static_cast<double>(records);

@@ -8,6 +8,7 @@
 
 #include <functional>
 
+#include "search/analysis/shapes.h"
 #include "search/index/reading.h"
 #include "search/index/vector_field.h"
 #include "search/postings/dictionary.h"
@@ -29,7 +30,7 @@ class Contents {
     std::size_t field;
     bool adds;  // otherwise it removes
   };
-  // Returns the number of words in the value.
+  // Returns the number of words in the value, times the whole part of the field's weight.
   std::uint32_t apply(const Edit& edit, Reading& reading);
   // A value that will probably be added or removed.
   struct Forecast {
@@ -38,16 +39,20 @@ class Contents {
     Terms::Range terms;
     const void* place = nullptr;  // see Numbers::prefetch()
   };
-  // See Index::prefetch(). The first steps fetch only what all documents share.
+  // Each step of prefetch() fetches one more level of what apply() will read. The first
+  // kSharedSteps fetch only what is the same for all documents, so a batch needs them once for each
+  // index.
   static constexpr int kSharedSteps = 2;
   void prefetch(DocId doc, Forecast& edit, Reading& reading, int step) const;
-  static constexpr std::size_t kHeadBytes = 32;  // every edit reads so much of the object
+  // Every edit reads this many bytes at the beginning of the object.
+  static constexpr std::size_t kHeadBytes = 32;
   void clear_window(DocId number);
 
   const Dictionary& words() const { return words_; }
   const Dictionary& stems() const { return stems_; }
   const Dictionary& tags(std::size_t field) const { return fields_[field]->tags; }
   const Numbers& numbers(std::size_t field) const { return fields_[field]->numbers; }
+  const DocumentValues<Box>& boxes(std::size_t field) const { return fields_[field]->boxes; }
   const Postings& missing(std::size_t field) const { return fields_[field]->missing; }
   const VectorField& vectors(std::size_t field) const { return *fields_[field]->vectors; }
   VectorField& vectors(std::size_t field) { return *fields_[field]->vectors; }
@@ -61,6 +66,7 @@ class Contents {
     Numbers numbers;
     std::optional<VectorField> vectors;
     Postings missing{false};
+    DocumentValues<Box> boxes{{}};
   };
 
   void enter(Dictionary& dictionary, const Edit& edit, const Terms& all,

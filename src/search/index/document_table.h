@@ -23,9 +23,10 @@ class DocumentTable {
   struct Document {
     std::unique_ptr<char[]> key_bytes = {};
     std::uint32_t key_size = 0;
-    std::uint32_t length = 0;  // in words
+    std::uint32_t length = 0;  // in words, each times the weight of its field
     std::uint16_t cluster_slot = 0, codis_slot = 0;
     std::uint16_t fields = 0;  // it was indexed with so many fields; FT.ALTER may have added more
+    mutable std::uint16_t top_frequency = 0;  // 0 until a query needs it (matching/recount.h)
 
     Bytes key() const { return {key_bytes.get(), key_size}; }
     // The keys that hold a slot map are outside every scope that has slots.

@@ -7,8 +7,9 @@ namespace banyan::search {
 Extractor::Extractor(Definition definition) : definition_(std::move(definition)) {
   const Definition& its = definition_;
   for (const Field& field : its.fields) sources_.emplace_back(field.path, its.is_json);
-  if (!its.language_field.empty()) language_source_.emplace(its.language_field, its.is_json);
-  if (!its.score_field.empty()) score_source_.emplace(its.score_field, its.is_json);
+  if (!its.language_path().empty()) language_source_.emplace(its.language_path(), its.is_json);
+  if (!its.score_path().empty()) score_source_.emplace(its.score_path(), its.is_json);
+  if (!its.payload_path().empty()) payload_source_.emplace(its.payload_path(), its.is_json);
   if (its.filter.empty()) return;
   Result<Expression> filter = parse_expression(its.filter, [&](Bytes name) -> Result<std::size_t> {
     const Load load = load_of(name, &its);
@@ -38,8 +39,7 @@ bool Extractor::passes_filter(const store::Entry& entry, UnixMs as_of) const {
   if (!filter_) return true;
   Row row;
   for (const auto& [load, source] : filter_loads_) row.push_back(source.load(load, entry, as_of));
-  const Result<Value> holds = evaluate(*filter_, row);
-  return holds && holds->is_true();
+  return admits(*filter_, row);
 }
 
 std::optional<float> Extractor::score(const store::Entry& entry, UnixMs as_of) const {

@@ -17,6 +17,7 @@ class Extractor {
   // Its prefixes mean nothing.
   const Definition& definition() const { return definition_; }
   const Source& source(std::size_t field) const { return sources_[field]; }
+  const Source* payload_source() const { return payload_source_ ? &*payload_source_ : nullptr; }
   bool has_type_of(const store::Entry& entry) const {
     return entry.type() == (definition_.is_json ? values::Type::document : values::Type::hash);
   }
@@ -32,7 +33,7 @@ class Extractor {
  private:
   const Definition definition_;
   std::vector<Source> sources_;  // of the fields
-  std::optional<Source> language_source_, score_source_;
+  std::optional<Source> language_source_, score_source_, payload_source_;
   std::optional<Expression> filter_;
   std::vector<std::pair<Load, Source>> filter_loads_;
 };

@@ -116,6 +116,8 @@ void Index::change(DocId doc, Reading* before, Reading* after) {
   CHECK(after != nullptr || document.length == 0);
   total_length_ += document.length;
   document.fields = static_cast<std::uint16_t>(field_count_);
+  document.top_frequency = 0;
+  if (after != nullptr) is_in_use.store(true, std::memory_order_relaxed);
   documents_.set_live(doc, after != nullptr);
 }
 
@@ -166,6 +168,13 @@ bool Index::reports_to(const std::shared_ptr<Watch>& watch) const {
   });
 }
 
+// Most queries change nothing here, and so leave the memory shared among the processors.
+void Index::note_query(unsigned dialect) const {
+  if ((dialects_.load(std::memory_order_relaxed) >> dialect & 1) == 0)
+    dialects_.fetch_or(1U << dialect, std::memory_order_relaxed);
+  if (!is_in_use.load(std::memory_order_relaxed)) is_in_use.store(true, std::memory_order_relaxed);
+}
+
 double Index::mean_length() const {
   return total_length_ == 0 ? 1 : static_cast<double>(total_length_) / documents_.live_count();
 }
@@ -174,6 +183,7 @@ Figures Index::figures() const {
   Figures figures = failures_;
   contents_.add_figures(figures);
   figures.documents = documents_.live_count();
+  figures.dialects = dialects_.load(std::memory_order_relaxed);
   figures.document_bytes = static_cast<double>(documents_.memory_bytes());
   if (build && build->failure) figures.build_error = build->failure->error;
   return figures;

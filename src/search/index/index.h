@@ -79,7 +79,7 @@ class Index {
   void prefetch() const;
   static constexpr int kPrefetchSteps = 7;
   void prefetch(Update& update, int step, bool follows_own_update) const;
-  // Returns the work (rows/pipeline.h) of indexing a capture of this size.
+  // Returns how much work (rows/pipeline.h) it takes to index values with so many bytes.
   static std::int64_t work_of(std::size_t bytes) {
     return 200 + 10 * static_cast<std::int64_t>(bytes);
   }
@@ -109,6 +109,8 @@ class Index {
     for (const Field& field : definition_->fields)
       if (field.has_graph()) visit(field, contents_.vectors(definition_->number_of(field)).graph());
   }
+  // Several queries may call this at once.
+  void note_query(unsigned dialect) const;
   double mean_length() const;
   Figures figures() const;
 
@@ -123,6 +125,8 @@ class Index {
   static constexpr std::size_t kNotScanned = SIZE_MAX;
   std::atomic<std::size_t> first_scanned_field = kNotScanned;
   bool may_need_linking = false, follows_keys = true;
+  // Each query and write sets this, and whoever watches a TEMPORARY index clears it.
+  mutable std::atomic<bool> is_in_use = true;
 
  private:
   struct Deadline {
@@ -151,6 +155,7 @@ class Index {
   std::set<std::pair<UnixMs, DocId>> due_;
   mutable std::mutex watches_mutex_;  // an update excludes all others, and needs none
   Figures failures_;
+  mutable std::atomic<unsigned> dialects_ = 0;
 
  public:
   // These are kept by Indexes too.

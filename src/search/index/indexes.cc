@@ -59,7 +59,8 @@ Indexes::Record* Indexes::find_record(std::uint32_t table, const store::Entry& e
 }
 
 void Indexes::on_insertion(std::uint32_t table, const store::Entry& entry) {
-  (void)find_record(table, entry, false);
+  if (Record* const record = find_record(table, entry, false))
+    record->birth = 1 + births_.fetch_add(1, std::memory_order_relaxed);
 }
 
 void Indexes::before_write(std::uint32_t table, const store::Entry& entry) {
@@ -141,13 +142,20 @@ void Indexes::settle_locked(const store::LockSet& partitions, UnixMs now) {
   // The keys are found in groups, so that the waits for memory overlap.
   std::array<Listed, kGroupSize> group;
   std::size_t size = 0;
+  const auto add = [&](const Listed& listed) {
+    tables_.table(listed.second->table).prefetch_bucket(listed.second->hash);
+    group[size++] = listed;
+    if (size == group.size()) update(std::span(group).first(std::exchange(size, 0)), now);
+  };
+  // New keys get their numbers in the order of their creation, which decides between equal scores.
+  std::vector<Listed> born;
   partitions.for_each([&](unsigned partition) {
-    for (const Record& record : pending_[partition].records) {
-      tables_.table(record.table).prefetch_bucket(record.hash);
-      group[size++] = {&pending_[partition], &record};
-      if (size == group.size()) update(std::span(group).first(std::exchange(size, 0)), now);
-    }
+    for (const Record& record : pending_[partition].records)
+      record.birth == 0 ? add({&pending_[partition], &record})
+                        : born.push_back({&pending_[partition], &record});
   });
+  std::ranges::sort(born, {}, [](const Listed& each) { return each.second->birth; });
+  std::ranges::for_each(born, add);
   update(std::span(group).first(size), now);
   apply_updates();
   partitions.for_each([&](unsigned partition) {

@@ -103,6 +103,7 @@ class Indexes final : public store::ValueObserver {
     std::uint64_t hash;
     std::size_t begin, key_size, size;
     std::uint32_t table;
+    std::uint64_t birth = 0;  // counts the new keys; 0 if the key has only changed
     bool is_removed = false;  // the key has left the indexes, and the captures are out of date
   };
   struct Capture {
@@ -141,6 +142,7 @@ class Indexes final : public store::ValueObserver {
   void enter(std::unique_ptr<Index>& place, std::unique_ptr<Index> index);
   std::unique_ptr<Index> take_out(std::unique_ptr<Index>& place);
 
+  std::atomic<std::uint64_t> births_ = 0;
   const store::Keyspace& keyspace_;
   const store::TableSet& tables_;
   const Host host_;

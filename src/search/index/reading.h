@@ -26,7 +26,8 @@ class Reading {
   bool agrees_with(const Reading& other, std::size_t field) const {
     return values_[field] == other.values_[field] && language_ == other.language_;
   }
-  // The range is empty unless the field is indexed and has texts or tags.
+  // Returns where terms() has the terms of this field. Only TEXT and TAG fields that are indexed
+  // have any.
   const Terms::Range& analyse(std::size_t number) {
     std::optional<Terms::Range>& range = ranges_[number];
     if (range) return *range;

@@ -7,8 +7,8 @@
 //              them into the indexes (updates.h).
 // Invariants   A pass takes at most the room that it found, or that has become free since, and a
 //              small allowance. It therefore causes no eviction that the writes would not cause.
-// Threads      As for Indexes (indexes.h), whose mutex the caller holds. Whoever holds the
-//              partition of a lane's table may advance that lane.
+// Threads      The caller holds the mutex of the indexes (indexes.h). To advance a lane, it must
+//              also hold the partition of the table that this lane is visiting.
 // Failure      If the room does not suffice, the largest index of the pass fails, and the others go
 //              on. If it had complete fields before, the next pass removes its new ones.
 #pragma once

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <ranges>
+
 #include "base/number.h"
 #include "commands/collections/geo_cell.h"
 #include "data/documents/spelling.h"
@@ -11,6 +13,8 @@
 #include "data/values/document_body.h"
 #include "data/values/hash_value.h"
 #include "data/vectors/elements.h"
+#include "search/analysis/ideographs.h"
+#include "search/analysis/shapes.h"
 
 namespace banyan::search {
 namespace {
@@ -44,16 +48,26 @@ Value value_of_json(documents::Value value) {
   return Value::of_text(documents::json_of(value));
 }
 
-Value load_everything(const store::Entry& entry, UnixMs now) {
+Value array_of(const json_path::Matches& matches) {
+  std::string text = "[";
+  for (const json_path::Match& match : matches) text.append(documents::json_of(match.value)) += ',';
+  text.back() = ']';
+  return Value::of_text(std::move(text));
+}
+
+Value load_everything(const Load& how, const store::Entry& entry, UnixMs now) {
   Value list = Value::list();
   if (entry.type() != values::Type::hash) {
     list.add_text("$");
-    list.add_text(documents::json_of(values::DocumentBody::of(entry.body())));
+    const std::string whole = documents::json_of(values::DocumentBody::of(entry.body()));
+    how.is_array ? list.add_text('[' + whole + ']') : list.add_text(whole);
     return list;
   }
   values::HashView(entry.body()).for_each([&](const values::HashField& field) {
-    if (has_expired(field, now)) return;
-    list.add_text(field.member);
+    const Bytes name = field.member;
+    if (has_expired(field, now) || (!how.path.empty() && name == how.path)) return;
+    if (name.starts_with("__") && (name == kScoreField || name == kLanguageField)) return;
+    list.add_text(name);
     list.add_text(field.value);
   });
   return list;
@@ -113,14 +127,52 @@ bool capture_json(documents::Value value, FieldType type, std::string& out, bool
   return true;
 }
 
+// valkey-search keeps a vector in a string such as "[1, 0]".
+bool capture_spelled_vector(Bytes text, const vectors::Space& space, std::string& out) {
+  text = trim(text);
+  if (!text.starts_with('[') || !text.ends_with(']')) return false;
+  std::size_t count = 0;
+  for (const auto part : std::views::split(text.substr(1, text.size() - 2), ',')) {
+    const std::optional<double> number = parse_double(trim(Bytes(part.begin(), part.end())));
+    if (!number || ++count > space.dimension ||
+        !vectors::append_element(space.element, *number, out))
+      return false;
+  }
+  return count == space.dimension;
+}
+
 bool capture_vector(documents::Value value, const vectors::Space& space, std::string& out) {
   if (value.is(JsonKind::null)) return true;
+  if (std::string room; value.is(JsonKind::string))
+    return capture_spelled_vector(documents::unspell(value.spelling(), room), space, out);
   if (!value.is(JsonKind::array) || value.count() != space.dimension) return false;
   for (const documents::Item& item : documents::Items(value))
     if (!item.value.is(JsonKind::number) ||
         !vectors::append_element(space.element, item.value.real(), out))
       return false;
   return true;
+}
+
+bool capture_shape(Bytes text, const Field& field, std::string& out) {
+  const Result<Shape> shape = Shape::parse(text, field.is_spherical);
+  if (shape) pack_fixed(out, shape->box());
+  return shape.has_value();
+}
+
+// A document may have only one shape in a field.
+bool capture_shape(const json_path::Matches& matches, const Field& field, std::string& out) {
+  if (matches.size() != 1) return matches.empty();
+  const documents::Value value = matches.front().value;
+  std::string room;
+  return value.is(JsonKind::string)
+             ? capture_shape(documents::unspell(value.spelling(), room), field, out)
+             : value.is(JsonKind::null);
+}
+
+// In an index, RedisJSON reads $name as $.name.
+std::string full_path(Bytes path, bool is_json) {
+  const bool lacks_dot = is_json && path.size() > 1 && path[0] == '$' && is_word_byte(path[1]);
+  return lacks_dot ? "$." + std::string(path.substr(1)) : std::string(path);
 }
 
 struct CaptureHead {
@@ -131,13 +183,14 @@ struct CaptureHead {
 
 }  // namespace
 
-Source::Source(Bytes path, bool is_json) : text_(std::make_unique<const std::string>(path)) {
+Source::Source(Bytes path, bool is_json)
+    : text_(std::make_unique<const std::string>(full_path(path, is_json))) {
   if (!is_json || !path.starts_with('$')) return;
   if (Result<json_path::Path> parsed = json_path::parse_path(*text_)) path_ = *std::move(parsed);
 }
 
 Value Source::load(const Load& how, const store::Entry& entry, UnixMs now) const {
-  if (how.kind == Load::Kind::everything) return load_everything(entry, now);
+  if (how.kind == Load::Kind::everything) return load_everything(how, entry, now);
   if (how.kind == Load::Kind::key) return Value::of_text(std::string(entry.key()));
   Value value;
   if (entry.type() == values::Type::hash) {
@@ -149,6 +202,7 @@ Value Source::load(const Load& how, const store::Entry& entry, UnixMs now) const
     value = number ? Value::of_stored_number(*number, text) : Value::of_text(text());
   } else if (const Result<json_path::Matches> matches = select(path(), entry);
              matches && !matches->empty()) {
+    if (how.is_array) return array_of(*matches);
     documents::Value first = matches->front().value;
     if (how.is_number && first.is(JsonKind::array) && first.count() > 0)
       first = documents::item_at(first, 0).value;
@@ -164,6 +218,12 @@ Result<> check_paths(const Definition& definition) {
       return fail_as_redis(
           fmt::format("Invalid JSONPath '{}' in attribute '{}'", field.path, field.name));
   return {};
+}
+
+Result<> check_libraries(const Definition& definition) {
+  if (is_ideographic(definition.language)) TRY_DO(Ideographs::check_library());
+  if (std::ranges::count(definition.fields, FieldType::shape, &Field::type) == 0) return {};
+  return Shape::check_library();
 }
 
 Bytes read_vectors(const Source& source, const vectors::Space& space, const store::Entry& entry,
@@ -193,16 +253,20 @@ void capture(const Source& source, const Field& field, const store::Entry& entry
     values::HashRoom room;
     if (const auto found = values::HashView(entry.body()).find(source.text(), room)) {
       head.expiry = found->expiry;
-      is_valid = is_vector ? vectors::is_valid(space, found->value)
-                           : capture_text(found->value, field.type, out);
+      is_valid = is_vector                        ? vectors::is_valid(space, found->value)
+                 : field.type == FieldType::shape ? capture_shape(found->value, field, out)
+                                                  : capture_text(found->value, field.type, out);
       if (is_vector && is_valid) out += found->value;
     }
   } else {
     const Result<json_path::Matches> matches = select(source.path(), entry);
-    is_valid = matches && std::ranges::all_of(*matches, [&](const json_path::Match& match) {
-                 return is_vector ? capture_vector(match.value, space, out)
-                                  : capture_json(match.value, field.type, out, false);
-               });
+    const auto capture_match = [&](const json_path::Match& match) {
+      return is_vector ? capture_vector(match.value, space, out)
+                       : capture_json(match.value, field.type, out, false);
+    };
+    is_valid =
+        matches && (field.type == FieldType::shape ? capture_shape(*matches, field, out)
+                                                   : std::ranges::all_of(*matches, capture_match));
   }
   head.size = (out.size() - begin - sizeof head) & ((std::uint64_t{1} << 56) - 1);
   head.is_invalid = is_valid ? 0 : 1;

@@ -29,12 +29,14 @@ class Source {
 
 // Returns an error if a field of a JSON index has no valid path.
 Result<> check_paths(const Definition& definition);
+// Returns an error if the index needs a library that is not installed.
+Result<> check_libraries(const Definition& definition);
 
 struct Captured {
   enum class State : std::uint8_t { missing, present, invalid };
   State state = State::missing;
   // Doubles for NUMERIC and GEO, vectors in a row for VECTOR, and packed texts for the other types.
-  // A place is its geohash.
+  // A place is its geohash, and a GEOSHAPE is its Box.
   Bytes values = {};
   bool operator==(const Captured& other) const {
     return state == other.state && same_bytes(values, other.values);

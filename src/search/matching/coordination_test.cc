@@ -86,7 +86,7 @@ class Deployment {
     const std::vector<Bytes> views = views_of(words);
     Execution execution(std::span<const Bytes>(views).subspan(2), ShardForTest::settings(true));
     Result<Found> found = shard.query(execution, scope, [] {});
-    Part part{scope.slots, shard.indexes().catalog().about(words[3]).encode(),
+    Part part{scope.slots, shard.indexes().catalog().encode_about(words[3]),
               found ? "" : found.error().reply_line(), found ? found->total : 0,
               execution.is_partial()};
     if (found) found->rows.move_to(part.rows);

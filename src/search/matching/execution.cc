@@ -53,13 +53,18 @@ Result<> Execution::run_on_keys(Indexes& indexes, Index& index, const Scope& sco
     has_lost_slots_ = true;
   }
   const bool was_reading = has_matched();
+  if (watch_ != nullptr && !watch_->before_change) {
+    for (const std::unique_ptr<Branch>& branch : branches_) branch->note(*watch_);
+    *watch_ = {};
+  }
   if (phase_ == Phase::matching && is_prepared) TRY_DO(match(indexes, index, work));
-  TRY(const bool is_read, has_matched() ? selection_->advance(*pipeline_, work) : false);
+  TRY(const bool is_read, has_matched() ? read(work) : false);
   if (is_read) {
     phase_ = Phase::finishing;
     selection_.reset();
+    listing_.reset();
     watch_ = nullptr;
-  } else if (has_matched() && !was_reading) {
+  } else if (selection_ && !was_reading) {
     selection_->freeze(*(watch_ = index.begin_watch(true)));
   } else if (watch_ == nullptr) {
     watch_ = index.begin_watch(false);
@@ -72,72 +77,95 @@ Result<> Execution::begin(const Indexes& indexes, const Index& index, const Scop
                           UnixMs now) {
   const Definition& definition = index.definition();
   TRY_DO(settings_.permit(definition, false));
-  hits_.reset();
-  nearest_.reset();
+  branches_.clear();
+  annotator_ = nullptr;
+  listing_.reset();
   selection_.reset();
   pipeline_.reset();
   watch_ = nullptr;
   visibility_ = {scope, now};
   has_lost_slots_ = false;
+  const Instant began =
+      equals_ignoring_case(words_[0], "FT.PROFILE") ? settings_.clock() : Instant();
   bound_ = std::make_shared<BoundRequest>();
-  TRY(bound_->request, parse_request(views_of(words_), &definition));
-  TRY(Query query, parse_query(request(), definition));
+  TRY(bound_->request, parse_request(views_of(words_), &definition, settings_.defaults));
+  const Request& its = request();
+  const std::span<const Request> parts = its.branches.empty() ? std::span(&its, 1) : its.branches;
+  std::vector<Query> queries;
+  for (const Request& part : parts) {
+    TRY(std::optional<Query> query, bind(indexes, index, part));
+    if (!query)
+      return index.build->failure ? fail(Errc::custom, index.build->failure->error) : Result<>();
+    queries.push_back(*std::move(query));
+  }
+  index.note_query(its.options.dialect);
+  profile_ = {.parsing = time() - began};
+  if (its.command > Request::Command::hybrid) {
+    listing_.emplace(indexes, index, its, queries[0]);
+    const bool merges = !settings_.is_part && its.command == Request::Command::spelling;
+    pipeline_.emplace(merges ? its.stages : std::vector<Stage>(), holding_.bytes_max());
+    phase_ = Phase::reading;
+    return {};
+  }
+  if (Annotator::is_needed(its))
+    annotator_ = std::make_unique<Annotator>(indexes, index, bound_, queries[0]);
+  const Branch::Setting setting{
+      indexes,     index,
+      visibility_, bound_->measures.empty() ? nullptr : &bound_->measures[0],
+      spare_room_, settings_.clock};
+  for (std::size_t i = 0; i < parts.size(); ++i)
+    branches_.push_back(std::make_unique<Branch>(setting, std::move(queries[i]), parts[i]));
+  profile_.planning = time() - began - profile_.parsing;
+  phase_ = Phase::matching;
+  return {};
+}
+
+Result<std::optional<Query>> Execution::bind(const Indexes& indexes, const Index& index,
+                                             const Request& part) {
+  const Definition& definition = index.definition();
+  TRY(Query query, parse_query(part, definition));
   const std::size_t usable = index.usable_fields();
   bool is_usable =
-      usable == definition.fields.size() || (usable != 0 && !names_field_from(query, usable) &&
-                                             request().sort_field.value_or(0) < usable);
-  for (const Distance& each : request().distances) {
+      usable == definition.fields.size() ||
+      (usable != 0 && !names_field_from(query, usable) && part.sort_field.value_or(0) < usable);
+  for (const Distance& each : part.distances) {
     TRY(const FieldVector vector,
-        find_vector(each.field, each.parameter, request().options, definition));
+        find_vector(each.field, each.parameter, part.options, definition));
     bound_->measures.emplace_back(indexes, index, vector);
     is_usable &= vector.field < usable;
   }
-  if (!is_usable && index.build->failure) return fail(Errc::custom, index.build->failure->error);
+  if (!is_usable) return std::nullopt;
   if (usable < definition.fields.size())
     confine_words(query, std::make_shared<const FieldSet>(~(~FieldSet() << usable)));
-  if (is_usable) collect(indexes, index, std::move(query));
-  return {};
+  TRY_DO(expand_words(query, part, definition, [&](Bytes word) {
+    return indexes.catalog().word_lists().synonyms_of(index.name(), word);
+  }));
+  return query;
 }
 
-void Execution::collect(const Indexes& indexes, const Index& index, Query query) {
-  const Request& its = request();
-  phase_ = Phase::matching;
-  best_.reset();
-  scores_ = {};
-  if (its.nearest) {
-    nearest_.emplace(indexes, index, std::move(query), its, visibility_, bound_->measures[0],
-                     spare_room_);
-    return;
-  }
-  const Numbers* const numbers = sorted_numbers(index);
-  if (const std::size_t end = its.offset + its.count;
-      !its.is_aggregation && end != 0 && (!its.sort_by || numbers != nullptr))
-    best_.emplace(end + end / 64 + spare_room_, numbers, its.is_descending);
-  hits_.emplace(indexes, index, std::move(query), its, visibility_,
-                best_ ? static_cast<Collector*>(&*best_) : &scores_);
-}
-
+// The branch with a KNN clause is the last, so all branches end in the same slice.
 Result<> Execution::match(const Indexes& indexes, const Index& index, std::int64_t& work) {
-  TRY(const bool is_done, nearest_ ? nearest_->advance(watch_.get(), has_lost_slots_, work)
-                                   : hits_->advance(watch_.get(), work));
-  if (!is_done) return {};
-  if (hits_ && has_lost_slots_) hits_->leave_out_hidden();
-  if (nearest_) best_ = nearest_->take();
-  const Request& its = request();
-  const std::size_t wanted = nearest_ ? its.nearest->count : its.offset + its.count;
-  if (!best_ || best_->has_first(wanted)) return select(indexes, index), Result<>();
-  // Too many of the best have changed. The room grows quickly, so this happens only a few times.
-  spare_room_ = 8 * spare_room_ + wanted;
-  phase_ = Phase::waiting;
+  for (const std::unique_ptr<Branch>& branch : branches_) {
+    TRY(const bool is_done, branch->advance(has_lost_slots_, work));
+    if (!is_done) return {};
+    if (branch->has_enough()) continue;
+    // The room grows quickly, so this happens only a few times.
+    spare_room_ = 8 * spare_room_ + branch->wanted();
+    phase_ = Phase::waiting;
+    return {};
+  }
+  for (const std::unique_ptr<Branch>& branch : branches_)
+    if (request().profile != Request::Profile::none)
+      profile_.branches.push_back({branch->profile(), branch->time(), branch->total()});
+  const double top_score = branches_[0]->top_score();
+  branches_.size() == 1 ? select(indexes, index) : select_for_fusion(indexes, index);
+  selection_->top_score = top_score;
+  if (annotator_ != nullptr) annotator_->top_score = top_score;
+  selection_->annotator = std::move(annotator_);
+  selection_->keeps_digits = visibility_.scope.takes_all_rows;
+  branches_.clear();
+  phase_ = Phase::reading;
   return {};
-}
-
-// Returns null unless the index itself has the numbers by which the hits are sorted.
-const Numbers* Execution::sorted_numbers(const Index& index) const {
-  if (!request().sort_field || request().nearest) return nullptr;
-  const Field& field = index.definition().fields[*request().sort_field];
-  if (field.type != FieldType::numeric || field.is_unindexed) return nullptr;
-  return &index.contents().numbers(*request().sort_field);
 }
 
 // The rows of a KNN clause take the same way as those of several shards, unless they are in their
@@ -145,54 +173,85 @@ const Numbers* Execution::sorted_numbers(const Index& index) const {
 void Execution::select(const Indexes& indexes, const Index& index) {
   const Request& its = request();
   const bool is_part = settings_.is_part;
-  const Numbers* const numbers = sorted_numbers(index);
+  Branch& branch = *branches_[0];
   std::vector<Load> loads, sort_keys;
-  if (its.sort_by && numbers == nullptr) sort_keys.emplace_back(*its.sort_by).slot = kSortSlot;
-  if (!its.is_aggregation)
+  if (its.sort_by && branch.sorted_numbers == nullptr)
+    sort_keys.emplace_back(*its.sort_by).slot = kSortSlot;
+  if (its.is_search())
     loads = {{.kind = Load::Kind::key, .slot = kKeySlot},
              {.kind = Load::Kind::score, .slot = kScoreSlot}};
   loads.insert(loads.end(), sort_keys.begin(), sort_keys.end());
   loads.insert(loads.end(), its.loads.begin(), its.loads.end());
 
-  total_ = nearest_ ? std::min(best_->size(), its.nearest->count) : hits_->matches().size();
-  const bool reads_all = !best_ && (its.is_aggregation || its.count != 0);
+  total_ = branch.total();
+  const bool reads_all = !branch.best && (!its.is_search() || its.count != 0);
   auto rows = std::make_shared<FrozenRows>(
-      Loader(indexes, index, bound_, std::move(loads), numbers),
-      reads_all ? std::move(hits_->matches()) : DocumentSet(), visibility_.now, settings_.account);
+      Loader(indexes, index, bound_, std::move(loads), branch.sorted_numbers),
+      reads_all ? branch.take_matches() : DocumentSet(), visibility_.now, settings_.account);
   const bool is_paged =
-      !its.is_aggregation && (!nearest_ || (!is_part && its.is_sorted_by_nearness()));
+      its.is_search() && (!its.nearest || (!is_part && its.is_sorted_by_nearness()));
   Selection::Page page{is_paged && !is_part ? its.offset : 0, total_};
   if (is_paged) page.end = std::max(page.first, std::min(total_, its.offset + its.count));
-  if (best_) {
-    selection_.emplace(std::move(rows), *std::exchange(best_, {}), page, nearest_.has_value());
+  if (branch.best) {
+    selection_.emplace(std::move(rows), *std::move(branch.best), page, its.nearest.has_value());
   } else {
-    selection_.emplace(std::move(rows), std::exchange(scores_, {}));
+    selection_.emplace(std::move(rows), std::move(branch.scores));
     if (is_paged && reads_all)
       selection_->sort_by(Loader(indexes, index, bound_, std::move(sort_keys)), its.is_descending,
                           page, visibility_.now);
   }
-  selection_->keeps_digits = visibility_.scope.takes_all_rows;
 
-  std::vector<Stage> stages = is_paged   ? std::vector<Stage>()
-                              : is_part  ? its.stages_of_shard(visibility_.scope.takes_all_rows)
-                              : nearest_ ? its.stages_of_coordinator()
-                                         : its.stages;
+  std::vector<Stage> stages = is_paged      ? std::vector<Stage>()
+                              : is_part     ? its.stages_of_shard(visibility_.scope.takes_all_rows)
+                              : its.nearest ? its.stages_of_coordinator()
+                                            : its.stages;
   is_partial_ = !stages.empty() && stages.back().is_partial;
   pipeline_.emplace(std::move(stages), holding_.bytes_max());
-  hits_.reset();
-  nearest_.reset();
-  phase_ = Phase::reading;
+}
+
+// Each document that either branch has ranked gets one row. What the other branch would say is NaN.
+void Execution::select_for_fusion(const Indexes& indexes, const Index& index) {
+  std::vector<Measure::Near> all;
+  std::int64_t work = 0;
+  for (const std::unique_ptr<Branch>& branch : branches_) {
+    while (branch->best->size() > branch->wanted()) (void)branch->best->take_worst(work);
+    branch->best->for_each([&, is_text = branch == branches_[0]](const Best::Match& match) {
+      all.push_back({is_text ? NAN : match.rank, match.doc, is_text ? match.score : NAN});
+    });
+  }
+  std::ranges::stable_sort(all, std::greater<>(), &Measure::Near::doc);
+  for (std::size_t i = 1; i < all.size(); ++i)
+    if (all[i - 1].doc == all[i].doc) all[i - 1].distance = all[i].distance;
+  all.erase(std::ranges::unique(all, {}, &Measure::Near::doc).begin(), all.end());
+  selection_.emplace(
+      std::make_shared<FrozenRows>(Loader(indexes, index, bound_, request().loads), DocumentSet(),
+                                   visibility_.now, settings_.account),
+      std::move(all));
+  pipeline_.emplace(settings_.is_part ? std::vector<Stage>() : request().stages,
+                    holding_.bytes_max());
+}
+
+Result<bool> Execution::read(std::int64_t& work) {
+  if (listing_) return listing_->advance(*pipeline_, work);
+  const Instant began = time();
+  TRY(const bool is_done, selection_->advance(*pipeline_, work));
+  profile_.reading += time() - began;
+  profile_.rows = selection_->delivered;
+  return is_done;
 }
 
 Found Execution::take() {
   (void)holding_.resize(0);
-  return pipeline_->take(total_);
+  Found found = pipeline_->take(total_);
+  if (!profile_.branches.empty()) found.profiles = {profile_.as_tree()};
+  return found;
 }
 
 std::size_t Execution::memory_bytes() const {
   const auto of = [](const auto& part) { return part ? part->memory_bytes() : 0; };
-  return scores_.memory_bytes() + of(best_) + of(hits_) + of(nearest_) + of(selection_) +
-         of(pipeline_);
+  std::size_t bytes = of(selection_) + of(pipeline_);
+  for (const std::unique_ptr<Branch>& branch : branches_) bytes += of(branch);
+  return bytes;
 }
 
 }  // namespace banyan::search

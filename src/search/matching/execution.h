@@ -1,6 +1,6 @@
-// Execution: runs FT.SEARCH or FT.AGGREGATE on one server, a slice of work at a time.
+// Execution: runs a request on one server, a slice of work at a time.
 //
-// How it works It first finds the matches (hits.h), then reads the rows that the answer needs
+// How it works It first finds the matches (branch.h), then reads the rows that the answer needs
 //              (selection.h), and last finishes the pipeline, for which it needs no keys.
 // Invariants   The total and the rows are those of one moment, at which the last slice of matching
 //              has run. If the index is dropped, altered or replaced before all rows have been
@@ -11,7 +11,9 @@
 #pragma once
 
 #include "search/coordinator/coordinator.h"
-#include "search/matching/nearest.h"
+#include "search/matching/branch.h"
+#include "search/matching/listing.h"
+#include "search/matching/profile.h"
 #include "search/matching/selection.h"
 
 namespace banyan::search {
@@ -23,6 +25,8 @@ class Execution {
     Account account = {};
     Permit permit = {};
     std::int64_t work_of_slice = kWorkOfSlice;
+    Defaults defaults = {};
+    ReadClock clock = [] { return Instant(); };  // for FT.PROFILE
   };
   Execution(std::span<const Bytes> words, Settings settings)
       : words_(words.begin(), words.end()), settings_(std::move(settings)) {}
@@ -50,10 +54,16 @@ class Execution {
   Result<> run_on_keys(Indexes& indexes, Index& index, const Scope& scope, UnixMs now,
                        std::int64_t& work);
   Result<> begin(const Indexes& indexes, const Index& index, const Scope& scope, UnixMs now);
-  void collect(const Indexes& indexes, const Index& index, Query query);
+  // Returns nullopt if the index does not have all fields yet that this part of the request needs.
+  Result<std::optional<Query>> bind(const Indexes& indexes, const Index& index,
+                                    const Request& part);
   Result<> match(const Indexes& indexes, const Index& index, std::int64_t& work);
   void select(const Indexes& indexes, const Index& index);
-  const Numbers* sorted_numbers(const Index& index) const;
+  void select_for_fusion(const Indexes& indexes, const Index& index);
+  Result<bool> read(std::int64_t& work);
+  Instant time() const {
+    return request().profile == Request::Profile::none ? Instant() : settings_.clock();
+  }
   std::size_t memory_bytes() const;
 
   const Words words_;
@@ -64,11 +74,11 @@ class Execution {
   Visibility visibility_;
   bool has_lost_slots_ = false, is_partial_ = false;
   std::shared_ptr<Watch> watch_;  // only between slices
-  std::size_t spare_room_ = 16;   // in `best_`, for matches that change
-  std::optional<Best> best_;
-  Scores scores_;
-  std::optional<Hits> hits_;  // unless the request has a KNN clause
-  std::optional<NearestSearch> nearest_;
+  std::size_t spare_room_ = 16;   // see Branch
+  std::vector<std::unique_ptr<Branch>> branches_;
+  std::unique_ptr<Annotator> annotator_;  // until the selection takes it
+  std::optional<Listing> listing_;        // instead of the branches and the selection
+  Profile profile_;
   std::uint64_t total_ = 0;
   std::optional<Selection> selection_;
   std::optional<Pipeline> pipeline_;

@@ -21,7 +21,7 @@ Loader::Loader(const Indexes& indexes, const Index& index,
   for (const Load& load : loads_) {
     width_ = std::max(width_, load.slot + 1);
     sources_.emplace_back(load.path, index.definition().is_json);
-    reads_entry |= load.kind != Load::Kind::key && load.kind != Load::Kind::score;
+    reads_entry |= load.kind != Load::Kind::key && load.kind < Load::Kind::score;
     work_ += load.kind == Load::Kind::distance ? bound_->measures[load.distance].work_of_distance()
                                                : kWorkOfLoad;
   }
@@ -45,7 +45,7 @@ void Loader::fill(Row& row, DocId doc, double distance, UnixMs now,
                              ? distance
                              : bound_->measures[load.distance].distance(doc, entry);
       if (!std::isnan(its)) set_cell(row, load.slot, Value::of_number(its));
-    } else if (load.kind != Load::Kind::score) {
+    } else if (load.kind < Load::Kind::score) {
       if (entry == nullptr) entry = indexes_.entry_of(key);
       CHECK(entry != nullptr);
       row[load.slot] = sources_[i].load(load, *entry, now);
@@ -53,10 +53,14 @@ void Loader::fill(Row& row, DocId doc, double distance, UnixMs now,
   }
 }
 
-void Loader::set_scores(Row& row, double score) const {
-  for (const Load& load : loads_)
-    if (load.kind == Load::Kind::score)
-      row[load.slot].kind = Value::Kind::number, row[load.slot].number = score;
+void Loader::set_scores(Row& row, const Measure::Near& found) const {
+  for (const Load& load : loads_) {
+    const double number = load.kind == Load::Kind::score      ? found.score
+                          : load.kind == Load::Kind::nearness ? found.distance
+                                                              : NAN;
+    if (!std::isnan(number))
+      row[load.slot].kind = Value::Kind::number, row[load.slot].number = number;
+  }
 }
 
 DocId FrozenRows::take_next() {
@@ -95,7 +99,7 @@ void FrozenRows::read(Row& row, const Measure::Near& found, std::int64_t& work) 
   else
     loader_.fill(row, found.doc, found.distance, now_);
   release(found.doc);
-  loader_.set_scores(row, found.score);
+  loader_.set_scores(row, found);
   work -= loader_.work() + static_cast<std::int64_t>(memory_of(row) / 16);
 }
 

@@ -31,10 +31,10 @@ class Loader {
          std::vector<Load> loads, const Numbers* sorted_by = nullptr);
 
   // The entry is looked up if it is needed and not given. The first distance is computed if it is
-  // NaN. The scores are left out.
+  // NaN. The loads that are not read from the key are left out.
   void fill(Row& row, DocId doc, double distance, UnixMs now,
             const store::Entry* entry = nullptr) const;
-  void set_scores(Row& row, double score) const;
+  void set_scores(Row& row, const Measure::Near& found) const;
   // What fill() costs, apart from copying the values.
   std::int64_t work() const { return work_; }
 

@@ -9,7 +9,10 @@ Hits::Hits(const Indexes& indexes, const Index& index, Query query, const Reques
       visibility_(visibility),
       collector_(collector),
       wants_scores_(request.needs_scores()),
-      plan_(indexes, index, std::move(query), request.options) {}
+      plan_(indexes, index, std::move(query)),
+      scoring_(indexes, index, request, plan_.recount()) {
+  if (wants_scores_ && Scoring::needs_observers(request.scorer)) plan_.observe();
+}
 
 // Calls visit(matches, scores) unless there are none.
 template <class Visit>
@@ -28,16 +31,11 @@ void Hits::match(DocId base, const Window& candidates, std::int64_t& work, const
         matches.remove(offset);
     });
   if (matches.is_empty()) return;
-  if (!wants_scores_ || !built_.has_scores) return visit(matches, nullptr);
+  if (!wants_scores_ || !scoring_.has_scores(built_)) return visit(matches, nullptr);
   double scores[kWindowSize];  // only the places of the matches are used
-  matches.for_each([&](DocId offset) {
-    work -= 2;
-    scores[offset] = 0;
-    prefetch_line(&documents.at(base + offset).length);
-  });
-  built_.root->add_scores(matches, 1, scores);
-  if (!documents.scores.is_unused() || documents.scores.get(base) != 1)
-    matches.for_each([&](DocId offset) { scores[offset] *= documents.scores.get(base + offset); });
+  scoring_.score(built_, base, matches, scores, work);
+  if (request_.scorer == Scorer::bm25std_norm)
+    matches.for_each([&](DocId offset) { top_score_ = std::max(top_score_, scores[offset]); });
   visit(matches, scores);
 }
 
@@ -58,6 +56,9 @@ Result<bool> Hits::advance(Watch* changes, std::int64_t& work) {
   TRY(const bool is_expanded, plan_.expand(work));
   if (!is_expanded) return false;  // no document has been visited yet
   if (built_.root == nullptr || !changed.empty()) built_ = plan_.build();
+  // These two scorers may have to read each key.
+  if (wants_scores_ && (request_.scorer == Scorer::tfidf || request_.scorer == Scorer::hamming))
+    built_.step = 64;
   revisit(changed);
   while (true) {
     const DocId first = built_.root->skip(next_);

@@ -9,7 +9,7 @@
 
 #include "search/index/indexes.h"
 #include "search/matching/collectors.h"
-#include "search/matching/query_plan.h"
+#include "search/matching/scoring.h"
 
 namespace banyan::search {
 
@@ -39,6 +39,10 @@ class Hits {
   Result<bool> advance(Watch* changes, std::int64_t& work);
   // Must follow the last advance() at once, if the scope has shrunk since the first.
   void leave_out_hidden();
+  // With the first function, the second returns the matchers after the last advance().
+  void observe(const ReadClock& clock) { plan_.observe(&clock); }
+  Observed& observed() const { return *built_.observed; }
+  double top_score() const { return top_score_; }  // kept only for BM25STD.NORM
   DocumentSet& matches() { return matches_; }
   std::size_t memory_bytes() const { return matches_.memory_bytes(); }
 
@@ -61,7 +65,9 @@ class Hits {
   Collector* const collector_;
   const bool wants_scores_;
   QueryPlan plan_;
+  Scoring scoring_;
   QueryPlan::Built built_;
+  double top_score_ = 0;
   DocId next_ = 0;  // all lower numbers have been visited
   DocumentSet matches_;
 };

@@ -1,6 +1,7 @@
 #include "search/matching/leaves.h"
 
 #include "commands/collections/geo_cell.h"
+#include "search/matching/rarity.h"
 
 namespace banyan::search {
 namespace {
@@ -56,8 +57,7 @@ class WordMatcher final : public PostingsMatcher {
  public:
   WordMatcher(const Index& index, const Postings& postings, std::shared_ptr<const FieldSet> fields)
       : PostingsMatcher(postings), index_(index), fields_(std::move(fields)) {
-    const double all = index.documents().live_count(), ours = postings.document_count();
-    rarity_ = std::log(1 + (all - ours + 0.5) / (ours + 0.5));
+    rarity_ = bm25_rarity(index.documents().live_count(), postings.document_count());
   }
 
   void match(DocId base, const Window& candidates, Window& matches, std::int64_t& work) override {
@@ -73,7 +73,7 @@ class WordMatcher final : public PostingsMatcher {
 
   void add_scores(const Window& documents, double weight, double* scores) override {
     const std::vector<Field>& fields = index_.definition().fields;
-    const double per_word = 1.2 * 0.75 / index_.mean_length();
+    const double mean_length = index_.mean_length();
     for (auto each = found_.begin(); each != found_.end();) {
       const DocId offset = each->offset;
       if (!documents.has(offset)) {
@@ -81,14 +81,10 @@ class WordMatcher final : public PostingsMatcher {
         continue;
       }
       double frequency = 0;
-      for (; each != found_.end() && each->offset == offset; ++each) {
-        int count = 0;
-        for (const char byte : each->run.positions) count += (byte & 0x80) == 0 ? 1 : 0;
-        frequency += count * fields[each->run.field].weight;
-      }
+      for (; each != found_.end() && each->offset == offset; ++each)
+        frequency += count_positions(each->run.positions) * fields[each->run.field].weight;
       const double length = index_.documents().at(base_ + offset).length;
-      scores[offset] +=
-          weight * rarity_ * 2.2 * frequency / (frequency + 1.2 * 0.25 + per_word * length);
+      scores[offset] += bm25_score(weight * rarity_, frequency, length, mean_length);
     }
   }
 
@@ -180,6 +176,46 @@ class TestedDistances final : public Matcher {
   const double radius_;
 };
 
+class TestedShapes final : public Matcher {
+ public:
+  TestedShapes(const Indexes& indexes, const Index& index, const Query& query)
+      : indexes_(indexes),
+        index_(index),
+        query_(query),
+        is_spherical_(index.definition().fields[*query.field].is_spherical),
+        shape_(*Shape::parse(query.text, is_spherical_)),
+        box_(shape_.box()) {
+    estimate = index.documents().live_count();
+  }
+
+  DocId skip(DocId from) override { return from; }
+  void match(DocId base, const Window& candidates, Window& matches, std::int64_t& work) override {
+    candidates.for_each([&](DocId offset) {
+      --work;
+      const Box box = index_.contents().boxes(*query_.field).get(base + offset);
+      if (box.meets(box_) ? relates(base + offset, work)
+                          : !box.is_empty() && query_.relation == Relation::disjoint)
+        matches.add(offset);
+    });
+  }
+
+ private:
+  bool relates(DocId doc, std::int64_t& work) const {
+    const Value text = index_.source(*query_.field)
+                           .load({}, *indexes_.entry_of(index_.documents().at(doc).key()), 0);
+    work -= 3000 + 20 * (std::ssize(text.text) + std::ssize(query_.text));
+    const Result<Shape> shape = Shape::parse(text.text, is_spherical_);
+    return shape && shape->relates(query_.relation, shape_);
+  }
+
+  const Indexes& indexes_;
+  const Index& index_;
+  const Query& query_;
+  const bool is_spherical_;
+  const Shape shape_;
+  const Box box_;
+};
+
 using Intervals = std::vector<std::pair<double, double>>;
 
 // `intervals` contain all values that pass the test, and perhaps others.
@@ -243,6 +279,11 @@ std::unique_ptr<Matcher> match_numbers(const Index& index, const Query& query,
     return geo::is_within(circle, geo::point_of(place), distance);
   };
   return list_or_test(index, query, intervals, is_inside, listed_max);
+}
+
+std::unique_ptr<Matcher> match_shapes(const Indexes& indexes, const Index& index,
+                                      const Query& query) {
+  return std::make_unique<TestedShapes>(indexes, index, query);
 }
 
 // The walk is widened until at least half of what it finds lies beyond the radius and its margin.

@@ -1,4 +1,4 @@
-// The matchers that read an index: words, tags, ranges, circles and distances.
+// The matchers that read an index: words, tags, ranges, circles, shapes and distances.
 //
 // Threads   See matcher.h.
 #pragma once
@@ -19,6 +19,9 @@ std::unique_ptr<Matcher> match_word(const Index& index, const Postings& postings
 // then reduced by their number. Otherwise the matcher tests each candidate.
 std::unique_ptr<Matcher> match_numbers(const Index& index, const Query& query,
                                        std::size_t& listed_max);
+// Compares the shapes themselves wherever their boxes meet.
+std::unique_ptr<Matcher> match_shapes(const Indexes& indexes, const Index& index,
+                                      const Query& query);
 // Lists the documents that the graph finds within the radius. If there is no graph, or if they are
 // more than `listed_max`, the matcher tests each candidate.
 std::unique_ptr<Matcher> match_distances(const Measure& measure, const Query& query,

@@ -190,7 +190,7 @@ TEST(SearchLimits, partial_groups_give_the_results_of_whole_ones) {
   for (int kind = 0; kind <= std::to_underlying(Reduction::Kind::first); ++kind) {
     SCOPED_TRACE(kind);
     const std::vector<Reduction> reductions{{static_cast<Reduction::Kind>(kind), 1, 0.3, {{1}}}};
-    const auto make = [&] { return Grouping({{0}}, reductions, SIZE_MAX); };
+    const auto make = [&] { return Grouping({{0}}, reductions, {SIZE_MAX, INT64_MAX}); };
     Grouping whole = make(), merged = make(), parts[] = {make(), make()};
     std::int64_t work = 0;
     for (int i = 0; i < 4000; ++i) {

@@ -13,7 +13,8 @@
 
 namespace banyan::search {
 
-// Gives the number of the field in the upper half, so that no two fields are ever close.
+// It has the number of the field in the upper half, and that of the word within the field in the
+// lower.
 using Position = std::uint64_t;
 
 class Matcher {

@@ -32,8 +32,9 @@ bool are_close_in_any_order(PositionLists& lists, std::uint64_t slop) {
 
 class AllOf final : public Matcher {
  public:
-  AllOf(Matchers children, const Query& query)
-      : children_(std::move(children)),
+  AllOf(Matchers children, const Query& query, Recount& recount)
+      : recount_(recount),
+        children_(std::move(children)),
         weight_(query.weight),
         slop_(query.slop),
         is_in_order_(query.is_in_order) {
@@ -55,7 +56,7 @@ class AllOf final : public Matcher {
     }
     if (slop_ || is_in_order_)
       found_.for_each([&](DocId offset) {
-        if (!has_positions_close(offset, work)) found_.remove(offset);
+        if (!has_positions_close(base, offset, work)) found_.remove(offset);
       });
     matches.add_all(found_);
   }
@@ -73,7 +74,7 @@ class AllOf final : public Matcher {
 
  private:
   // Children without positions, such as tags and negations, do not count.
-  bool has_positions_close(DocId offset, std::int64_t& work) {
+  bool has_positions_close(DocId base, DocId offset, std::int64_t& work) {
     positions_.clear();
     ends_.assign(1, 0);
     for (const auto& child : children_) {
@@ -83,6 +84,25 @@ class AllOf final : public Matcher {
       ends_.push_back(positions_.size());
     }
     work -= 8 + 2 * std::ssize(positions_);
+    if (are_lists_close()) return true;
+    if (slop_.value_or(0) == 0 || !may_be_close_across_fields()) return false;
+    const std::vector<std::uint32_t>& starts = recount_.field_starts(base + offset, work);
+    for (Position& position : positions_)
+      position = starts[position >> 32] + (position & UINT32_MAX);
+    for (std::size_t i = 1; i < ends_.size(); ++i)
+      std::sort(positions_.data() + ends_[i - 1], positions_.data() + ends_[i]);
+    return are_lists_close();
+  }
+
+  // As in Redis, a slop counts on from the end of one field into the next. A phrase does not.
+  bool may_be_close_across_fields() const {
+    const Position first_field = std::ranges::min(positions_) >> 32;
+    return std::ranges::any_of(positions_, [&](Position each) {
+      return each >> 32 != first_field && (each & UINT32_MAX) < *slop_ + ends_.size();
+    });
+  }
+
+  bool are_lists_close() {
     lists_.clear();
     for (std::size_t i = 1; i < ends_.size(); ++i)
       lists_.emplace_back(positions_.data() + ends_[i - 1], ends_[i] - ends_[i - 1]);
@@ -91,6 +111,7 @@ class AllOf final : public Matcher {
                         : are_close_in_any_order(lists_, *slop_);
   }
 
+  Recount& recount_;
   Matchers children_;
   std::vector<Matcher*> rarest_first_;
   const double weight_;
@@ -181,8 +202,8 @@ class Optionally final : public Matcher {
 
 }  // namespace
 
-std::unique_ptr<Matcher> match_all_of(Matchers children, const Query& query) {
-  return std::make_unique<AllOf>(std::move(children), query);
+std::unique_ptr<Matcher> match_all_of(Matchers children, const Query& query, Recount& recount) {
+  return std::make_unique<AllOf>(std::move(children), query, recount);
 }
 
 std::unique_ptr<Matcher> match_any_of(Matchers children, double weight) {

@@ -11,6 +11,7 @@ namespace {
 // All ranges of a query together list at most so many documents.
 constexpr std::size_t kListedDocumentsMax = 16384;
 constexpr std::size_t kWalkedDocumentsMax = 1024;  // for one vector range
+constexpr std::size_t kWorkOfReadingKey = 3000;    // and of analysing its texts or its shape
 
 // Returns the beginning that all words of a pattern share.
 Bytes fixed_beginning(const Query& pattern) {
@@ -21,23 +22,22 @@ Bytes fixed_beginning(const Query& pattern) {
 
 bool concerns_numbers(const Query& query) {
   return query.kind == Query::Kind::range || query.kind == Query::Kind::radius ||
-         query.kind == Query::Kind::vector_range ||
+         query.kind == Query::Kind::vector_range || query.kind == Query::Kind::shape ||
          std::ranges::any_of(query.children, concerns_numbers);
 }
 
 }  // namespace
 
-QueryPlan::QueryPlan(const Indexes& indexes, const Index& index, Query query,
-                     const QueryOptions& options)
-    : indexes_(indexes),
-      index_(index),
-      query_(std::move(query)),
-      language_(options.language.empty() ? index.definition().language : options.language) {
+QueryPlan::QueryPlan(const Indexes& indexes, const Index& index, Query query)
+    : indexes_(indexes), index_(index), query_(std::move(query)), recount_(indexes, index) {
   find_patterns(query_);
 }
 
 const Dictionary& QueryPlan::dictionary_of(const Query& query) const {
-  return query.field ? index_.contents().tags(*query.field) : index_.contents().words();
+  const Contents& contents = index_.contents();
+  return query.field     ? contents.tags(*query.field)
+         : query.is_stem ? contents.stems()
+                         : contents.words();
 }
 
 void QueryPlan::find_patterns(const Query& query) {
@@ -52,14 +52,11 @@ Result<bool> QueryPlan::expand(std::int64_t& work) {
     Expansion& each = expansions_[expanded_];
     const Query& pattern = *each.pattern;
     const Bytes beginning = fixed_beginning(pattern);
-    const std::int64_t work_of_byte = pattern.form == Query::Form::fuzzy ? 1 << (2 * pattern.edits)
-                                      : pattern.form == Query::Form::wildcard ? 1
-                                                                              : 0;
     std::optional<std::string> next;
     (void)each.dictionary->visit_from(each.next, [&](Bytes term) {
       if (!term.starts_with(beginning)) return false;
       if (work <= 0) return next = term, false;
-      work -= 16 + work_of_byte * std::ssize(term) / 2;
+      work -= pattern.work_of_matching(term);
       if (!pattern.matches(term)) return true;
       each.terms.emplace_back(term);
       ++term_count_;
@@ -90,7 +87,9 @@ QueryPlan::Built QueryPlan::build() {
   listed_max_ = kListedDocumentsMax;
   records_ = 0;
   Built built{build(query_, documents)};
-  built.has_scores = has_scores_;
+  if (is_observed_) built.observed = std::exchange(observers_, {}).back();
+  built.has_words = has_words_;
+  built.is_everything = query_.kind == Query::Kind::everything;
   const std::size_t records_of_window = records_ / (documents / kWindowSize + 1);
   while (built.step > 64 &&
          std::cmp_greater(records_of_window / (kWindowSize / built.step), kWorkOfSlice))
@@ -98,31 +97,43 @@ QueryPlan::Built QueryPlan::build() {
   return built;
 }
 
-void QueryPlan::add_term(Matchers& to, const Query& query, const Dictionary& dictionary, Bytes term,
-                         const std::shared_ptr<const FieldSet>& fields) {
-  const Postings* const postings = dictionary.find(term);
-  if (postings == nullptr) return;
-  to.push_back(query.field ? match_tag(*postings) : match_word(index_, *postings, fields));
-  records_ += postings->document_count();
-  has_scores_ |= !query.field;
+std::unique_ptr<Matcher> QueryPlan::observed(std::unique_ptr<Matcher> matcher, const Query& query,
+                                             std::optional<Bytes> term, std::size_t first_child) {
+  if (!is_observed_) return matcher;
+  std::vector<Observed*> children(observers_.begin() + static_cast<std::ptrdiff_t>(first_child),
+                                  observers_.end());
+  observers_.resize(first_child);
+  Observed::Tally* const tally =
+      clock_ == nullptr
+          ? nullptr
+          : &tallies_
+                 .try_emplace({&query, std::optional<std::string>(term)}, Observed::Tally{clock_})
+                 .first->second;
+  auto observer =
+      std::make_unique<Observed>(std::move(matcher), query, term, std::move(children), tally);
+  observers_.push_back(observer.get());
+  records_ += 4 * std::min<std::size_t>(observer->estimate, index_.documents().live_count());
+  return observer;
 }
 
-// Other forms of the word are under its stem, and the stem itself may be a word.
-void QueryPlan::add_stems(Matchers& to, const Query& word) {
-  std::shared_ptr<const FieldSet> fields = word.text_fields;
-  const Definition& definition = index_.definition();
-  if (std::ranges::any_of(definition.fields, &Field::is_unstemmed)) {
-    FieldSet stemmed = fields != nullptr ? *fields : ~FieldSet();
-    for (const Field& field : definition.fields)
-      if (field.is_unstemmed) stemmed.reset(definition.number_of(field));
-    fields = std::make_shared<const FieldSet>(stemmed);
-  }
-  const Bytes stem = stemmers_.stem(language_, word.text);
-  add_term(to, word, index_.contents().stems(), stem, fields);
-  if (stem != word.text) add_term(to, word, index_.contents().words(), stem, fields);
+// The tags of a pattern are not observed one by one, because they have no scores.
+void QueryPlan::add_term(Matchers& to, const Query& query, Bytes term) {
+  const Postings* const postings = dictionary_of(query).find(term);
+  if (postings == nullptr) return;
+  to.push_back(query.field ? match_tag(*postings)
+                           : match_word(index_, *postings, query.text_fields));
+  if (!query.field || query.kind == Query::Kind::term)
+    to.back() = observed(std::move(to.back()), query, term, observers_.size());
+  records_ += postings->document_count();
+  has_words_ |= !query.field;
 }
 
 std::unique_ptr<Matcher> QueryPlan::build(const Query& query, std::size_t bound) {
+  const std::size_t first_child = observers_.size();
+  return observed(build_part(query, bound), query, std::nullopt, first_child);
+}
+
+std::unique_ptr<Matcher> QueryPlan::build_part(const Query& query, std::size_t bound) {
   const std::size_t documents = index_.documents().live_count();
   Matchers children;
   switch (query.kind) {
@@ -134,22 +145,26 @@ std::unique_ptr<Matcher> QueryPlan::build(const Query& query, std::size_t bound)
       return build_all_of(query, bound);
     case Query::Kind::any_of:
       for (const Query& child : query.children) children.push_back(build(child, bound));
+      if (!is_observed_)
+        std::erase_if(children, [](const auto& child) { return child->estimate == 0; });
       break;
     case Query::Kind::negation:
       return match_without(build(query.children[0], bound), documents);
     case Query::Kind::optional:
       return match_optionally(build(query.children[0], bound), documents);
     case Query::Kind::term:
-      add_term(children, query, dictionary_of(query), query.text, query.text_fields);
-      if (query.is_stemmed) add_stems(children, query);
+      add_term(children, query, query.text);
       break;
     case Query::Kind::pattern:
       for (const std::string& term : expansions_[expansion_of_.at(&query)].terms)
-        add_term(children, query, dictionary_of(query), term, query.text_fields);
+        add_term(children, query, term);
       break;
     case Query::Kind::missing:
       records_ += documents;
       return match_tag(index_.contents().missing(*query.field));
+    case Query::Kind::shape:
+      records_ += documents * kWorkOfReadingKey;
+      return match_shapes(indexes_, index_, query);
     case Query::Kind::vector_range: {
       const Measure& measure =
           measures_.try_emplace(&query, indexes_, index_, FieldVector{*query.field, query.text})
@@ -183,7 +198,8 @@ std::unique_ptr<Matcher> QueryPlan::build_all_of(const Query& query, std::size_t
       children[i] = build(query.children[i], bound);
       bound = std::min(bound, children[i]->estimate);
     }
-  return match_all_of(std::move(children), query);
+  if (query.slop > 0U) records_ += bound * kWorkOfReadingKey;
+  return match_all_of(std::move(children), query, recount_);
 }
 
 }  // namespace banyan::search

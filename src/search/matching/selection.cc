@@ -22,6 +22,8 @@ void Selection::sort_by(Loader keys, bool is_descending, Page page, UnixMs now) 
 
 Result<bool> Selection::advance(Pipeline& pipeline, std::int64_t& work) {
   TRY_DO(rows_->check());
+  TRY(const bool is_prepared, annotator == nullptr ? true : annotator->prepare(work));
+  if (!is_prepared) return false;
   while (!pipeline.is_satisfied()) {
     if (work <= 0) return false;
     TRY(const bool has_more, step(pipeline, work));
@@ -66,8 +68,12 @@ void Selection::rank(DocId doc, std::int64_t& work) {
   if (dropped) rows_->release(static_cast<DocId>(*dropped) ^ flipped);
 }
 
-Result<> Selection::deliver(Pipeline& pipeline, const Measure::Near& found, std::int64_t& work) {
+Result<> Selection::deliver(Pipeline& pipeline, Measure::Near found, std::int64_t& work) {
+  const bool has_changed = annotator != nullptr && rows_->saved(found.doc) != nullptr;
+  found.score /= top_score;
   rows_->read(row_, found, work);
+  if (annotator != nullptr) annotator->annotate(row_, found.doc, has_changed, work);
+  ++delivered;
   for (Value& value : row_)
     if (!keeps_digits && value.is(Value::Kind::number)) value.text.clear();
   return pipeline.push(row_, work);

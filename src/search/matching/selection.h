@@ -4,8 +4,8 @@
 // Threads   As for Hits.
 #pragma once
 
+#include "search/matching/annotator.h"
 #include "search/matching/collectors.h"
-#include "search/matching/frozen_rows.h"
 
 namespace banyan::search {
 
@@ -18,6 +18,9 @@ class Selection {
   // Delivers a page of the best matches. With `ranks_are_distances`, they are those of a KNN
   // clause.
   Selection(std::shared_ptr<FrozenRows> rows, Best best, Page page, bool ranks_are_distances);
+  // Delivers these documents, from the last to the first.
+  Selection(std::shared_ptr<FrozenRows> rows, std::vector<Measure::Near> chosen)
+      : rows_(std::move(rows)), chosen_(std::move(chosen)) {}
   // Delivers all that `rows` has not handed out yet.
   Selection(std::shared_ptr<FrozenRows> rows, Scores scores);
   // Delivers only a page of them, in the order of what `keys` loads into kSortSlot.
@@ -29,7 +32,10 @@ class Selection {
   void freeze(Watch& watch);
   std::size_t memory_bytes() const;
 
-  bool keeps_digits = true;  // see Scope::takes_all_rows
+  bool keeps_digits = true;              // see Scope::takes_all_rows
+  double top_score = 1;                  // see Branch
+  std::unique_ptr<Annotator> annotator;  // may be null
+  std::uint64_t delivered = 0;
 
  private:
   struct Sorting {
@@ -41,7 +47,7 @@ class Selection {
 
   Result<bool> step(Pipeline& pipeline, std::int64_t& work);
   void rank(DocId doc, std::int64_t& work);
-  Result<> deliver(Pipeline& pipeline, const Measure::Near& found, std::int64_t& work);
+  Result<> deliver(Pipeline& pipeline, Measure::Near found, std::int64_t& work);
 
   const std::shared_ptr<FrozenRows> rows_;
   Scores scores_;

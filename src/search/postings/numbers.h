@@ -21,7 +21,7 @@ class Numbers {
   void add(DocId doc, Bytes values);
   void remove(DocId doc);
   // Each step fetches one more level of what adding or removing these values will read.
-  // `place` is kept from one step to the next.
+  // A step leaves in `place` what it has found, and the next one continues from there.
   void prefetch(DocId doc, Bytes values, int step, const void*& place) const;
   void clear_window(DocId number) { first_.clear_window(number); }
 

@@ -25,6 +25,12 @@ struct Run {
   Bytes positions = {};
 };
 
+inline int count_positions(Bytes positions) {
+  int count = 0;
+  for (const char byte : positions) count += (byte & 0x80) == 0 ? 1 : 0;
+  return count;
+}
+
 class Postings {
   // Up to eight bytes are stored in the place of the pointer.
   class Block {

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "commands/collections/geo_cell.h"
 #include "data/vectors/elements.h"
+#include "search/analysis/splitter.h"
 
 namespace banyan::search {
 namespace {
@@ -89,6 +90,7 @@ Result<Query> Operands::make_term(const Token& token, bool keeps_case) {
     TRY(term.text, value_of({TokenKind::parameter, token.text.substr(1)}));
   } else {
     TRY(term.text, is_wildcard ? std::string(token.text) : value_of(token));
+    if (token.kind == TokenKind::parameter) term.text = unescaped(term.text);
   }
   if (!keeps_case) fold_case(term.text);
   if (!is_wildcard && !token.star_before && !token.star_after) return term;
@@ -97,6 +99,8 @@ Result<Query> Operands::make_term(const Token& token, bool keeps_case) {
               : !token.star_before ? Query::Form::prefix
               : token.star_after   ? Query::Form::infix
                                    : Query::Form::suffix;
+  if (!is_wildcard && options_.prefix_min > 1 && count_characters(term.text) < options_.prefix_min)
+    term.kind = Query::Kind::nothing;
   return term;
 }
 
@@ -109,7 +113,6 @@ Parsed Operands::parse_text(const TextFields& fields) {
     return parse_phrase(token, fields);
   TRY(Query term, make_term(token, false));
   if (term.kind == Query::Kind::term && is_stop_word(term.text)) return std::nullopt;
-  term.is_stemmed = !options_.is_verbatim;
   term.text_fields = fields;
   return term;
 }
@@ -128,18 +131,23 @@ Parsed Operands::parse_phrase(const Token& token, const TextFields& fields) {
   if (token.text.empty()) {
     for (const Field& field : definition_.fields)
       if (field.indexes_empty && (fields == nullptr || (*fields)[definition_.number_of(field)]))
-        return Query{.kind = Query::Kind::term, .text_fields = fields};
+        return Query{.kind = Query::Kind::term, .is_exact = true, .text_fields = fields};
     return needs_index_empty();
   }
   const auto parameter = token.text.starts_with('$')
                              ? options_.parameters.find(token.text.substr(1))
                              : options_.parameters.end();
-  Bytes rest = parameter == options_.parameters.end() ? token.text : Bytes(parameter->second);
+  Splitter words;
+  words.begin(parameter == options_.parameters.end() ? token.text : Bytes(parameter->second),
+              options_.language_in(definition_));
   Query phrase{.kind = Query::Kind::all_of, .slop = 0, .is_in_order = true};
-  for (std::string word; take_word(rest, word);) {
+  while (words.next()) {
     TRY_DO(count_part());
-    if (!is_stop_word(word))
-      phrase.children.push_back({.kind = Query::Kind::term, .text = word, .text_fields = fields});
+    if (!is_stop_word(words.word()))
+      phrase.children.push_back({.kind = Query::Kind::term,
+                                 .text = std::string(words.word()),
+                                 .is_exact = true,
+                                 .text_fields = fields});
   }
   if (phrase.children.empty()) return std::nullopt;
   return phrase.children.size() == 1 ? std::move(phrase.children[0]) : std::move(phrase);
@@ -179,8 +187,10 @@ Result<Query> Operands::parse_tags(const Token& name) {
 
 Result<Query> Operands::parse_brackets(const Token& name) {
   if (equals_ignoring_case(lexer_.peek().text, "VECTOR_RANGE")) return parse_vector_range(name);
-  for (const Bytes word : {"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"})
-    if (equals_ignoring_case(lexer_.peek().text, word)) return unsupported(word);
+  for (std::size_t i = 0; i < std::size(kRelationNames); ++i)
+    if (lexer_.peek().is_plain_word() &&
+        equals_ignoring_case(lexer_.peek().text, kRelationNames[i]))
+      return parse_shape(name, static_cast<Relation>(i));
   const bool excludes_low = lexer_.take("(");
   TRY(const double low, take_number());
   const bool is_single = lexer_.peek().is("]") && !excludes_low;
@@ -192,7 +202,9 @@ Result<Query> Operands::parse_brackets(const Token& name) {
   return Query{.kind = Query::Kind::range,
                .field = definition_.number_of(*field),
                .low = excludes_low ? exclusive(low, INFINITY) : low,
-               .high = excludes_high ? exclusive(high, -INFINITY) : high};
+               .high = excludes_high ? exclusive(high, -INFINITY) : high,
+               .excludes_low = excludes_low,
+               .excludes_high = excludes_high};
 }
 
 Result<Query> Operands::parse_radius(const Token& name, double longitude, double latitude) {
@@ -214,6 +226,25 @@ Result<Query> Operands::parse_radius(const Token& name, double longitude, double
                .low = longitude,
                .high = latitude,
                .metres = std::min(radius * found->second, 4e7)};
+}
+
+Result<Query> Operands::parse_shape(const Token& name, Relation relation) {
+  (void)lexer_.take();
+  if (lexer_.peek().kind != TokenKind::parameter) return syntax_error();
+  const Bytes parameter = lexer_.take().text;
+  const auto text = options_.parameters.find(parameter);
+  if (text == options_.parameters.end())
+    return fail_as_redis(fmt::format("No such parameter `{}`", parameter.substr(0, 64)));
+  TRY_DO(expect("]"));
+  TRY(const Field* const field, find_field(name, FieldType::shape));
+  if (field == nullptr) return Query();
+  if ((shape_bytes_ += text->second.size()) > kQueryBytesMax)
+    return fail("the shapes of a query may have at most 1 MiB");
+  TRY_DO(Shape::parse(text->second, field->is_spherical));
+  return Query{.kind = Query::Kind::shape,
+               .text = text->second,
+               .relation = relation,
+               .field = definition_.number_of(*field)};
 }
 
 Result<Query> Operands::parse_vector_range(const Token& name) {
@@ -263,8 +294,10 @@ Result<Query> Operands::parse_comparison(const Token& name, Bytes comparison) {
               .field = definition_.number_of(*field),
               .low = comparison[0] == '<' ? -INFINITY : number,
               .high = comparison[0] == '>' ? INFINITY : number};
-  if (comparison == ">") range.low = exclusive(number, INFINITY);
-  if (comparison == "<") range.high = exclusive(number, -INFINITY);
+  range.excludes_low = comparison == ">";
+  range.excludes_high = comparison == "<";
+  if (range.excludes_low) range.low = exclusive(number, INFINITY);
+  if (range.excludes_high) range.high = exclusive(number, -INFINITY);
   if (comparison != "!=") return range;
   return Query{.kind = Query::Kind::negation, .children = {std::move(range)}};
 }

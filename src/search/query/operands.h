@@ -43,13 +43,14 @@ class Operands {
   Parsed parse_phrase(const Token& token, const TextFields& fields);
   Result<Query> parse_tag(const Field& field);
   Result<Query> parse_radius(const Token& name, double longitude, double latitude);
+  Result<Query> parse_shape(const Token& name, Relation relation);
   Result<Query> parse_vector_range(const Token& name);
   bool is_stop_word(Bytes word) const;
 
   Lexer& lexer_;
   const QueryOptions& options_;
   const Definition& definition_;
-  std::size_t parts_ = 0, vector_ranges_ = 0;
+  std::size_t parts_ = 0, vector_ranges_ = 0, shape_bytes_ = 0;
 };
 
 }  // namespace banyan::search

@@ -32,7 +32,7 @@ class QueryParser {
   // That matters for SLOP, which counts the words between all members of one group.
   void add(Query& group, std::optional<Query> child) const {
     if (!child) return;
-    const bool is_plain = child->kind == group.kind && child->weight == 1 &&
+    const bool is_plain = child->kind == group.kind && child->weight == 1 && !child->is_phonetic &&
                           child->slop == group.slop && child->is_in_order == group.is_in_order;
     if (is_plain && child->slop != 0U) {
       std::ranges::move(child->children, std::back_inserter(group.children));
@@ -98,7 +98,11 @@ class QueryParser {
   }
 
   Parsed parse_atom(const TextFields& fields) {
+    const bool is_strictly_old = options_.is_strict && is_old();
+    if (is_strictly_old && lexer_.peek().kind == Token::Kind::parameter)
+      return operands_.syntax_error();
     if (lexer_.take("(")) {
+      if (is_strictly_old && Lexer(lexer_).take("*")) return operands_.syntax_error();
       TRY(std::optional<Query> inner, parse_group(fields));
       TRY_DO(operands_.expect(")"));
       return inner;
@@ -133,6 +137,9 @@ class QueryParser {
     TRY_DO(operands_.expect(":"));
     if (names.size() == 1 && lexer_.take("{")) return operands_.parse_tags(names[0]);
     if (names.size() == 1 && lexer_.take("[")) return operands_.parse_brackets(names[0]);
+    if (Lexer ahead = lexer_; options_.is_strict && !is_old() && ahead.take("(") &&
+                              ahead.peek().kind == Token::Kind::field)
+      return operands_.syntax_error();
     const auto fields = std::make_shared<FieldSet>();
     for (const Token& name : names) {
       TRY(const Field* const field, operands_.find_field(name, FieldType::text));
@@ -159,6 +166,9 @@ class QueryParser {
       TRY(const double number, operands_.take_number());
       if (number < (name == "slop" ? -1 : 0) || number > INT32_MAX)
         return fail(fmt::format("the attribute ${} is out of range", name));
+      if (name == "weight" && options_.clause == "VSIM FILTER")
+        return fail_with_code("WEIGHT_NOT_ALLOWED",
+                              "Weight attributes are not allowed in FT.HYBRID VSIM FILTER");
       if (name == "weight") query.weight = number;
       if (name == "slop" && number >= 0) query.slop = static_cast<std::uint32_t>(number);
       return {};
@@ -171,11 +181,12 @@ class QueryParser {
     // The request has already noted this name (vector_clauses.h).
     if (query.kind == Kind::vector_range && name == "yield_distance_as") return {};
     const bool is_true = word == "1" || equals_ignoring_case(word, "true");
-    if (name != "inorder" && (name != "phonetic" || is_true))
+    if (name != "inorder" && name != "phonetic")
       return unsupported(fmt::format("the attribute ${}", name));
     if (!is_true && word != "0" && !equals_ignoring_case(word, "false"))
       return fail(fmt::format("the attribute ${} needs true or false", name));
     if (name == "inorder") query.is_in_order = is_true;
+    if (name == "phonetic") query.is_phonetic = is_true;
     return {};
   }
 
@@ -228,6 +239,8 @@ Result<Query> parse_query(const Request& request, const Definition& definition) 
     TRY(Query query, QueryParser(text, request.options, definition).parse(fields));
     all.children.push_back(std::move(query));
   }
+  if (!request.options.clause.empty() && all.has_part(Query::Kind::vector_range))
+    return vectors_not_allowed(request.options.clause);
   return all.children.size() == 1 ? std::move(all.children[0]) : std::move(all);
 }
 

@@ -5,29 +5,50 @@
 #include "search/requests/replies.h"
 
 namespace banyan::search {
+namespace {
+
+// FT.HYBRID opens a cursor for each of its searches. It has the merged rows that this search has
+// found.
+std::array<Found, 2> divide_by_search(Found found) {
+  std::array<Found, 2> halves;
+  for (Row row; found.rows.size() != 0;) {
+    found.rows.pop(row);
+    if (cell(row, kTextScoreSlot).has_content()) halves[0].rows.push(row), ++halves[0].total;
+    if (cell(row, kVectorScoreSlot).has_content()) halves[1].rows.push(row), ++halves[1].total;
+  }
+  return halves;
+}
+
+}  // namespace
 
 Result<> Cursors::answer(resp::ReplyWriter& reply, const Request& request, Found found,
                          Account account, Bytes user, Instant now) {
-  if (request.cursor_count == 0) {
-    request.is_aggregation ? write_rows(reply, request.columns, found, SIZE_MAX)
-                           : write_hits(reply, request, std::move(found));
-    return {};
-  }
+  if (request.cursor_count == 0) return write_answer(reply, request, std::move(found)), Result<>();
   close_idle(now);
   const std::lock_guard lock(mutex_);
-  if (open_.size() >= kCursorsMax)
-    return fail(fmt::format("{} cursors are open, which is the limit", kCursorsMax));
   account.bytes_max -= account.bytes_max / 8;  // abandoned cursors must leave room for queries
-  Holding holding(std::move(account));
-  if (found.rows.size() > request.cursor_count) TRY_DO(holding.resize(found.rows.memory_bytes()));
-  Cursor cursor{std::move(holding),
-                std::string(user),
-                request.columns,
-                std::move(found),
-                request.cursor_count,
-                request.cursor_idle_max,
-                now};
-  write_portion(reply, open_.emplace(++last_id_, std::move(cursor)).first);
+  const auto open = [&](Found rows, std::size_t returned_at_once) -> Result<Open::iterator> {
+    if (open_.size() >= kCursorsMax)
+      return fail(fmt::format("{} cursors are open, which is the limit", kCursorsMax));
+    Holding holding(account);
+    if (rows.rows.size() > returned_at_once) TRY_DO(holding.resize(rows.rows.memory_bytes()));
+    return open_
+        .emplace(++last_id_,
+                 Cursor{std::move(holding), std::string(user), request.columns, std::move(rows),
+                        request.cursor_count, request.cursor_idle_max, now})
+        .first;
+  };
+  if (request.command != Request::Command::hybrid) {
+    TRY(const auto cursor, open(std::move(found), request.cursor_count));
+    return write_portion(reply, cursor), Result<>();
+  }
+  std::array<Found, 2> halves = divide_by_search(std::move(found));
+  TRY(const auto of_text, open(std::move(halves[0]), 0));
+  const auto of_vector = open(std::move(halves[1]), 0);
+  if (!of_vector) return open_.erase(of_text), std::unexpected(of_vector.error());
+  tree::write(reply, tree::map({{"SEARCH", tree::integer(of_text->first)},
+                                {"VSIM", tree::integer((*of_vector)->first)},
+                                {"warnings", tree::list({})}}));
   return {};
 }
 
@@ -66,8 +87,9 @@ Result<> Cursors::run(resp::ReplyWriter& reply, std::span<const Bytes> words, By
 void Cursors::write_portion(resp::ReplyWriter& reply, Open::iterator cursor) {
   Cursor& its = cursor->second;
   reply.array(2);
+  const bool has_ended = its.found.rows.size() < its.count;  // as in Redis, not with a full portion
+  if (its.found.rows.size() == 0) its.found.total = 0;
   write_rows(reply, its.columns, its.found, its.count);
-  const bool has_ended = its.found.rows.size() == 0;
   reply.integer(has_ended ? 0 : static_cast<std::int64_t>(cursor->first));
   (void)its.holding.resize(its.found.rows.memory_bytes());  // it can only shrink
   if (has_ended) open_.erase(cursor);

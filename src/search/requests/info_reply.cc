@@ -41,6 +41,7 @@ void write_rule(resp::ReplyWriter& reply, const Definition& definition) {
     map.member("language_field").bulk(definition.language_field);
   map.member("default_score").real(definition.score);
   if (!definition.score_field.empty()) map.member("score_field").bulk(definition.score_field);
+  if (!definition.payload_field.empty()) map.member("payload_field").bulk(definition.payload_field);
 }
 
 void write_vector_options(resp::ReplyWriter& reply, const VectorOptions& options) {
@@ -61,11 +62,12 @@ void write_vector_options(resp::ReplyWriter& reply, const VectorOptions& options
 
 // In RESP2, the flags follow the pairs as single words.
 void write_attribute(resp::ReplyWriter& reply, const Field& field) {
-  const std::vector<Bytes> flags = field.flags();
-  const std::size_t pairs = field.type <= FieldType::tag      ? 4
-                            : field.type != FieldType::vector ? 3
-                            : field.vector.is_flat()          ? 7
-                                                              : 10;
+  std::vector<Bytes> flags = field.flags();
+  if (!field.phonetic_matcher.empty()) flags.emplace_back("PHONETIC");
+  const std::size_t pairs = field.type <= FieldType::tag || field.type == FieldType::shape ? 4
+                            : field.type != FieldType::vector                              ? 3
+                            : field.vector.is_flat()                                       ? 7
+                                                                                           : 10;
   const bool is_map = reply.protocol() == resp::Protocol::resp3;
   is_map ? reply.map(pairs + 1) : reply.array(2 * pairs + flags.size());
   reply.simple("identifier");
@@ -82,6 +84,9 @@ void write_attribute(resp::ReplyWriter& reply, const Field& field) {
     reply.bulk({&field.separator, field.separator == 0 ? 0U : 1U});
   } else if (field.type == FieldType::vector) {
     write_vector_options(reply, field.vector);
+  } else if (field.type == FieldType::shape) {
+    reply.simple("coord_system");
+    reply.simple(field.is_spherical ? "SPHERICAL" : "FLAT");
   }
   if (is_map) {
     reply.simple("flags");
@@ -109,13 +114,42 @@ void write_sizes(MapWriter& map, const Figures& figures) {
   map.member("offset_bits_per_record_avg").real(0);
 }
 
+// Client libraries need these members, although Banyan does not count them for each index.
+void write_figures_of_redis(MapWriter& map) {
+  for (const char* const name : {"cleaning", "number_of_uses"}) map.count(name, 0);
+  for (const char* const name :
+       {"geoshapes_sz_mb", "tag_overhead_sz_mb", "text_overhead_sz_mb", "total_indexing_time"})
+    map.member(name).real(0);
+  {
+    MapWriter collector(map.member("gc_stats"));
+    for (const char* const name :
+         {"bytes_collected", "total_ms_run", "total_cycles", "average_cycle_time_ms",
+          "last_run_time_ms", "gc_numeric_trees_missed", "gc_blocks_denied"})
+      collector.member(name).real(0);
+  }
+  MapWriter cursors(map.member("cursor_stats"));
+  for (const char* const name : {"global_idle", "global_total", "index_capacity", "index_total"})
+    cursors.count(name, 0);
+}
+
+void write_errors(resp::ReplyWriter& reply, const Figures& figures) {
+  MapWriter errors(reply);
+  errors.count("indexing failures", figures.failures);
+  const bool has_failed = !figures.last_error.empty();
+  errors.member("last indexing error").bulk(has_failed ? figures.last_error : "N/A");
+  errors.member("last indexing error key").bulk(has_failed ? figures.last_error_key : "N/A");
+  errors.member("background indexing status")
+      .bulk(figures.build_error.empty() ? "OK" : "OOM failure");
+}
+
 }  // namespace
 
 void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Figures& figures) {
   const Definition& definition = *index.second.definition;
   MapWriter map(reply);
   map.member("index_name").bulk(index.first);
-  map.texts("index_options", {});
+  const std::vector<Bytes> savings = definition.savings();
+  map.texts("index_options", {savings.begin(), savings.end()});
   write_rule(map.member("index_definition"), definition);
   map.member("attributes").array(definition.fields.size());
   for (const Field& field : definition.fields) write_attribute(reply, field);
@@ -123,19 +157,15 @@ void write_info(resp::ReplyWriter& reply, const Catalog::Named& index, const Fig
   map.count("hash_indexing_failures", figures.failures);
   map.count("indexing", figures.scanned_share < 1 && figures.build_error.empty() ? 1 : 0);
   map.member("percent_indexed").real(figures.scanned_share);
-  map.member("gc_stats").map(0);
-  map.member("cursor_stats").map(0);
+  write_figures_of_redis(map);
   if (definition.stop_words != StopWords::english())
     map.texts("stopwords_list", definition.stop_words.words());
   map.megabytes("total_index_memory_sz_mb", figures.memory_bytes());
   map.count("unlinked_vectors", figures.unlinked_vectors);
-  MapWriter errors(map.member("Index Errors"));
-  errors.count("indexing failures", figures.failures);
-  const bool has_failed = !figures.last_error.empty();
-  errors.member("last indexing error").bulk(has_failed ? figures.last_error : "N/A");
-  errors.member("last indexing error key").bulk(has_failed ? figures.last_error_key : "N/A");
-  errors.member("background indexing status")
-      .bulk(figures.build_error.empty() ? "OK" : "OOM failure");
+  write_errors(map.member("Index Errors"), figures);
+  MapWriter dialects(map.member("dialect_stats"));
+  for (unsigned dialect = 1; dialect <= 4; ++dialect)
+    dialects.count("dialect_" + std::to_string(dialect), figures.dialects >> dialect & 1);
 }
 
 }  // namespace banyan::search

@@ -1,4 +1,5 @@
-// The parts of the parser that FT.SEARCH and FT.AGGREGATE share.
+// The parts of the parser of requests, and what they share. Each has a table of its options, from
+// which the reference is generated too.
 //
 // Threads   None; pure functions.
 #pragma once
@@ -7,11 +8,15 @@
 
 namespace banyan::search {
 
-// Returns an error if the next word is not an option of both commands.
+// Returns an error if the next word is not an option of both FT.SEARCH and FT.AGGREGATE.
 Result<> parse_shared_option(Request& request, Arguments& arguments);
+Result<> parse_scorer(Request& request, Arguments& arguments);
+std::optional<Scorer> find_scorer(Bytes name);
+Bytes name_of(Scorer scorer);
 
 // A name that is not in the schema is taken for a path.
 Load load_of(Bytes name, const Definition* definition);
+Load load_of_everything(const Definition* definition);
 // Returns nullopt unless the query has given this name to a distance.
 std::optional<Load> load_of_distance(Bytes name, const Request& request);
 std::unexpected<Error> unknown_property(Bytes name);
@@ -25,5 +30,14 @@ Result<std::vector<NamedPath>> parse_named_paths(Arguments& arguments);
 
 Result<> parse_search(Request& request, Arguments& arguments, const Definition* definition);
 Result<> parse_aggregation(Request& request, Arguments& arguments, const Definition* definition);
+// This begins after the name of the index.
+Result<> parse_hybrid(Request& request, Arguments& arguments, const Definition* definition);
+
+std::vector<Described> describe_shared_options();
+std::vector<Described> describe_scorers();
+std::vector<Described> describe_search_options();
+std::vector<Described> describe_steps();
+std::vector<Described> describe_hybrid_clauses();
+std::vector<Described> describe_spelling_options();
 
 }  // namespace banyan::search

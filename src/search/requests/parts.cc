@@ -66,6 +66,7 @@ Row Figures::as_row() const {
           Value::of_text(last_error_key)};
   for (const auto figure : kSummedFigures) row.push_back(Value::of_number(this->*figure));
   row.push_back(Value::of_text(build_error));
+  row.push_back(Value::of_number(dialects));
   return row;
 }
 
@@ -82,6 +83,8 @@ void Figures::add(const Row& row) {
   std::size_t slot = 3;
   for (const auto figure : kSummedFigures) this->*figure += cell(row, slot++).number;
   if (build_error.empty()) build_error = cell(row, slot).text;
+  if (const double bits = cell(row, slot + 1).number; bits >= 0 && bits < 32)
+    dialects |= static_cast<unsigned>(bits);
 }
 
 }  // namespace banyan::search

@@ -37,7 +37,8 @@ struct Part {
   std::string error = {};    // the line of an error reply, or empty
   std::uint64_t total = 0;
   bool is_partial = false;  // the rows are those of a grouping (rows/grouping.h)
-  std::string rows = {};    // packed; decode() does not check them
+  std::string rows =
+      {};  // packed, and not checked by decode(); for FT.PROFILE, the profile comes first
 
   // The rows come last, so the caller may append further ones.
   std::string encode() const;
@@ -54,6 +55,7 @@ struct Figures {
   double failures = 0, scanned_share = 1, vector_bytes = 0, unlinked_vectors = 0;
   std::string last_error = {}, last_error_key = {};
   std::string build_error = {};  // why the index is not being built; a line of an error reply
+  unsigned dialects = 0;         // has a bit for each that a query has used
 
   double memory_bytes() const { return posting_bytes + document_bytes + vector_bytes; }
   Row as_row() const;

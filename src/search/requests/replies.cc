@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "search/requests/parse_request.h"
 #include "search/schema/changes.h"
 
 namespace banyan::search {
@@ -72,7 +73,13 @@ void write_hit(resp::ReplyWriter& reply, const Request& request, const Row& row)
   reply.bulk(cell(row, kKeySlot).text);
   if (request.with_scores) {
     begin_member("score");
+    if (request.reason_slot) reply.array(2);
     reply.real(cell(row, kScoreSlot).number);
+    if (request.reason_slot) cell(row, *request.reason_slot).write(reply);
+  }
+  if (request.payload_slot) {
+    begin_member("payload");
+    cell(row, *request.payload_slot).write(reply);
   }
   if (request.with_sort_keys) {
     begin_member("sortkey");
@@ -89,12 +96,10 @@ void write_hit(resp::ReplyWriter& reply, const Request& request, const Row& row)
   if (is_resp3(reply)) reply.array(0);
 }
 
-}  // namespace
-
-void write_hits(resp::ReplyWriter& reply, const Request& request, Found found) {
+void write_hits(resp::ReplyWriter& reply, const Request& request, Found& found) {
   Row row;
-  const std::size_t members =
-      1U + request.with_scores + request.with_sort_keys + request.with_content;
+  const std::size_t members = 1U + request.with_scores + request.with_sort_keys +
+                              request.with_content + request.payload_slot.has_value();
   if (!is_resp3(reply)) {
     reply.array(1 + found.rows.size() * members);
     reply.integer(static_cast<std::int64_t>(found.total));
@@ -112,6 +117,48 @@ void write_hits(resp::ReplyWriter& reply, const Request& request, Found found) {
       write_hit(reply, request, row);
     }
   });
+}
+
+void write_profile(resp::ReplyWriter& reply, const Found& found) {
+  const tree::Tree of_coordinator =
+      tree::map({{"Total Coordinator time", tree::real(found.milliseconds)},
+                 {"Result processors profile", tree::list({})}});
+  tree::write(reply,
+              tree::map({{"Shards", tree::list(found.profiles)}, {"Coordinator", of_coordinator}}));
+}
+
+// In RESP2, the profile follows the pairs without a name.
+void write_fused_rows(resp::ReplyWriter& reply, const Request& request, Found& found) {
+  const bool has_profile = request.profile != Request::Profile::none;
+  is_resp3(reply) ? reply.map(4U + has_profile) : reply.array(8U + has_profile);
+  reply.simple("total_results");
+  reply.integer(static_cast<std::int64_t>(found.total));
+  reply.simple("results");
+  reply.array(found.rows.size());
+  for (Row row; found.rows.size() != 0;) {
+    found.rows.pop(row);
+    write_cells(reply, request.columns, row);
+  }
+  reply.simple("warnings");
+  reply.array(0);
+  reply.simple("execution_time");
+  reply.real(found.milliseconds);
+  if (has_profile && is_resp3(reply)) reply.simple("Profile");
+  if (has_profile) write_profile(reply, found);
+}
+
+}  // namespace
+
+void write_answer(resp::ReplyWriter& reply, const Request& request, Found found) {
+  if (request.command == Request::Command::hybrid) return write_fused_rows(reply, request, found);
+  if (request.command > Request::Command::hybrid)
+    return write_listing(reply, request, std::move(found));
+  const bool has_profile = request.profile != Request::Profile::none;
+  if (has_profile) is_resp3(reply) ? (reply.map(2), reply.simple("Results")) : reply.array(2);
+  request.is_search() ? write_hits(reply, request, found)
+                      : write_rows(reply, request.columns, found, SIZE_MAX);
+  if (has_profile && is_resp3(reply)) reply.simple("Profile");
+  if (has_profile) write_profile(reply, found);
 }
 
 void write_rows(resp::ReplyWriter& reply, const std::vector<Column>& columns, Found& found,
@@ -140,31 +187,10 @@ void write_rows(resp::ReplyWriter& reply, const std::vector<Column>& columns, Fo
   });
 }
 
-void write_names(resp::ReplyWriter& reply, const Catalog& catalog) {
-  const resp::ReplyWriter::Deferred names = reply.begin_set();
-  std::size_t count = 0;
-  for (const auto& [name, entry] : catalog.entries()) {
-    if (entry.definition == nullptr) continue;
-    reply.bulk(name);
-    ++count;
-  }
-  reply.end_set(names, count);
-}
-
-Result<> write_aliases(resp::ReplyWriter& reply, const Catalog& catalog, Bytes index) {
-  const Catalog::Entry* const found = catalog.find(index);
-  if (found == nullptr || found->definition == nullptr) return no_such_index("", index);
-  const auto is_alias = [index](const Catalog::Named& each) { return each.second.target == index; };
-  reply.set(static_cast<std::size_t>(std::ranges::count_if(catalog.entries(), is_alias)));
-  for (const Catalog::Named& each : catalog.entries())
-    if (is_alias(each)) reply.bulk(each.first);
-  return {};
-}
-
 std::unexpected<Error> no_such_index(Bytes command, Bytes name) {
-  if (!equals_ignoring_case(command, "FT.SEARCH") && !equals_ignoring_case(command, "FT.AGGREGATE"))
-    return unknown_index();
-  return fail_as_redis(fmt::format("{}: no such index", name.substr(0, 256)));
+  if (equals_ignoring_case(command, "FT.SEARCH") || equals_ignoring_case(command, "FT.AGGREGATE"))
+    return fail_as_redis(fmt::format("{}: no such index", name.substr(0, 256)));
+  return is_request(command) ? index_not_found(name) : unknown_index();
 }
 
 }  // namespace banyan::search

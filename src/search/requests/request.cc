@@ -15,8 +15,7 @@ std::size_t count_row_stages(const std::vector<Stage>& stages) {
 }  // namespace
 
 bool Request::needs_scores() const {
-  if (!is_aggregation) return count != 0 && (with_scores || (!sort_by && !nearest));
-  return std::ranges::count(loads, Load::Kind::score, &Load::kind) > 0;
+  return is_search() ? count != 0 && (with_scores || (!sort_by && !nearest)) : shows_scores();
 }
 
 bool Request::is_sorted_by_nearness() const {
@@ -26,7 +25,7 @@ bool Request::is_sorted_by_nearness() const {
 
 // The nearest documents of all shards must be known before any other stage runs.
 std::vector<Stage> Request::stages_of_shard(bool may_group) const {
-  if (nearest) return {};
+  if (nearest || command != Command::aggregate) return {};
   const std::size_t end = count_row_stages(stages);
   std::vector<Stage> part(stages.begin(), stages.begin() + static_cast<std::ptrdiff_t>(end));
   if (end < stages.size() && stages[end].kind == Stage::Kind::arrange) {
@@ -39,6 +38,7 @@ std::vector<Stage> Request::stages_of_shard(bool may_group) const {
 }
 
 std::vector<Stage> Request::stages_of_coordinator() const {
+  if (command > Command::aggregate) return stages;
   std::vector<Stage> all;
   if (nearest)
     all.push_back({.kind = Stage::Kind::arrange,
@@ -47,7 +47,7 @@ std::vector<Stage> Request::stages_of_coordinator() const {
                    .sets_total = true});
   const auto done = static_cast<std::ptrdiff_t>(nearest ? 0 : count_row_stages(stages));
   all.insert(all.end(), stages.begin() + done, stages.end());
-  if (is_aggregation) return all;
+  if (!is_search()) return all;
   const SortKey key = sort_by   ? SortKey{kSortSlot, is_descending}
                       : nearest ? SortKey{nearest->slot}
                                 : SortKey{kScoreSlot, true};

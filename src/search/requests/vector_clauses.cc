@@ -104,7 +104,7 @@ class VectorClauseParser {
     Nearest& nearest = *request_.nearest;
     if (name == "AS" || names_distance(name)) {
       TRY(request_.distances[0].name, take_value());
-    } else if (name == "EF_RUNTIME" || name == "BATCH_SIZE") {
+    } else if (name == "EF_RUNTIME" || name == "BATCH_SIZE" || name == "SEARCH_WINDOW_SIZE") {
       TRY(const std::size_t width, take_count(name, 1));
       nearest.extra_width = std::max(width, nearest.extra_width.value_or(0));
     } else if (name == "HYBRID_POLICY") {
@@ -112,6 +112,11 @@ class VectorClauseParser {
       nearest.avoids_graph = equals_ignoring_case(policy, "ADHOC_BF");
       if (!nearest.avoids_graph && !equals_ignoring_case(policy, "BATCHES"))
         return fail("HYBRID_POLICY needs ADHOC_BF or BATCHES");
+    } else if (name == "SHARD_K_RATIO") {
+      TRY(const std::string ratio, take_value());
+      return check_shard_ratio(ratio);
+    } else if (name == "USE_SEARCH_HISTORY" || name == "SEARCH_BUFFER_CAPACITY") {
+      TRY_DO(take_value());  // these only tune the walk of SVS-VAMANA
     } else {
       return unsupported(fmt::format("{} in KNN", name.substr(0, 64)));
     }
@@ -124,6 +129,12 @@ class VectorClauseParser {
 };
 
 }  // namespace
+
+Result<> check_shard_ratio(Bytes text) {
+  if (const double ratio = parse_double(text).value_or(0); ratio > 0 && ratio <= 1) return {};
+  return fail_with_code("PARSE_ARGS",
+                        "Invalid shard k ratio value: it must be above 0 and at most 1");
+}
 
 Result<> parse_vector_clauses(Request& request, const QueryOptions& options,
                               const Definition* definition) {

@@ -11,6 +11,9 @@ namespace banyan::search {
 
 inline bool may_have_vector_clauses(Bytes query) { return query.contains("=>"); }
 
+// SHARD_K_RATIO has no effect, because each shard sends all that the answer may need.
+Result<> check_shard_ratio(Bytes text);
+
 // Sets `nearest` and `distances`, and leaves only the filter of a KNN clause in the first query.
 Result<> parse_vector_clauses(Request& request, const QueryOptions& options,
                               const Definition* definition);

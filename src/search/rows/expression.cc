@@ -39,6 +39,10 @@ Result<Value> apply_arithmetic(Operation kind, const Value& a, const Value& b) {
 }
 
 Result<Value> apply_function(const Expression& call, const Row& row) {
+  if (call.function->run == nullptr) {
+    TRY(const Value condition, evaluate(call.operands[0], row));
+    return evaluate(call.operands[condition.is_true() ? 1 : 2], row);
+  }
   std::vector<Value> arguments;
   std::size_t bytes = 0;
   for (const Expression& operand : call.operands) {
@@ -75,6 +79,15 @@ Result<Value> evaluate(const Expression& expression, const Row& row) {
   TRY(const Value right, evaluate(expression.operands[1], row));
   return kind < Operation::sum ? apply_comparison(kind, left, right)
                                : apply_arithmetic(kind, left, right);
+}
+
+bool admits(const Expression& expression, const Row& row) {
+  const auto holds = [&row](const Expression& operand) { return admits(operand, row); };
+  if (expression.kind == Operation::either) return std::ranges::any_of(expression.operands, holds);
+  if (expression.kind == Operation::both) return std::ranges::all_of(expression.operands, holds);
+  if (expression.kind == Operation::negation) return !holds(expression.operands[0]);
+  const Result<Value> value = evaluate(expression, row);
+  return value && value->is_true();
 }
 
 std::size_t size_of(const Expression& expression) {

@@ -48,6 +48,8 @@ using FindSlot = std::function<Result<std::size_t>(Bytes property)>;
 Result<Expression> parse_expression(Bytes text, const FindSlot& find_slot);
 
 Result<Value> evaluate(const Expression& expression, const Row& row);
+// The same for the FILTER of an index, in which a comparison with a missing property is false.
+bool admits(const Expression& expression, const Row& row);
 // Returns the number of operators and operands.
 std::size_t size_of(const Expression& expression);
 

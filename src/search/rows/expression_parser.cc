@@ -104,7 +104,10 @@ class ExpressionParser {
       return Expression{Kind::constant, Value::of_number(*number)};
     const std::string name = take_name();
     if (name == "NULL") return Expression{Kind::constant, Value::null()};
-    if (name.empty() || !take("(")) return error("a value, a property or a function");
+    if (name.empty()) return error("a value, a property or a function");
+    if (!take("("))
+      return error(fmt::format("a value, a property or a function. Unknown symbol '{}'",
+                               name.substr(0, 128)));
     return parse_call(name);
   }
 
@@ -146,6 +149,10 @@ class ExpressionParser {
     }
     if (call.operands.size() < call.function->least || call.operands.size() > call.function->most)
       return fail(fmt::format("wrong number of arguments for the function '{}'", name));
+    if (const Bytes property = call.function->last_property; !property.empty()) {
+      TRY(const std::size_t slot, find_slot_(property));
+      TRY_DO(add_operand(call, {Kind::property, Value::of_text(std::string(property)), slot}));
+    }
     return call;
   }
 

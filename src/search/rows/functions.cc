@@ -4,6 +4,7 @@
 
 #include <cmath>
 #include <ctime>
+#include <numbers>
 
 #include "base/number.h"
 #include "search/text/words.h"
@@ -153,42 +154,96 @@ Result<Value> parse_time(Values arguments) {
   return Value::of_number(static_cast<double>(timegm(&parts)));
 }
 
+// A place is one text, or a longitude followed by a latitude.
+std::optional<std::pair<double, double>> take_place(Values& rest, bool may_take_two) {
+  const Value& first = rest.front();
+  const std::size_t gap = first.text.find_first_of(", ");
+  const bool is_one = first.is(ValueKind::text) && gap != Bytes::npos;
+  if (!is_one && (!may_take_two || rest.size() < 2)) return std::nullopt;
+  const Bytes text = first.text;
+  const std::optional<double> longitude =
+      is_one ? parse_double(text.substr(0, gap)) : first.as_number();
+  const std::optional<double> latitude =
+      is_one ? parse_double(trim(text.substr(gap + 1))) : rest[1].as_number();
+  rest = rest.subspan(is_one ? 1 : 2);
+  if (!longitude || !latitude) return std::nullopt;
+  return std::pair(*longitude * std::numbers::pi / 180, *latitude * std::numbers::pi / 180);
+}
+
+Result<Value> distance_on_earth(Values arguments) {
+  constexpr double kEarthMetres = 6372797.560856;  // as for GEODIST
+  const auto from = take_place(arguments, arguments.size() > 2);
+  const auto to = from && !arguments.empty() ? take_place(arguments, true) : std::nullopt;
+  if (!to || !arguments.empty()) return Value::of_number(NAN);
+  const double across = std::sin((to->first - from->first) / 2),
+               along = std::sin((to->second - from->second) / 2);
+  const double half =
+      along * along + std::cos(from->second) * std::cos(to->second) * across * across;
+  return Value::of_number(std::round(200 * kEarthMetres * std::asin(std::sqrt(half))) / 100);
+}
+
+Result<Value> first_matched_terms(Values arguments) {
+  if (!arguments.back().is(ValueKind::list)) return Value::null();
+  const double most = arguments.size() > 1 ? arguments[0].as_number().value_or(100) : 100;
+  Value first = Value::list();
+  for (double count = 0; const Value& word : arguments.back().items())
+    if (++count <= std::max(most, 1.0)) first.add(word);
+  return first.text.empty() ? Value::null() : first;
+}
+
 constexpr Function kFunctions[] = {
-    {"abs", 1, 1, on_number<std::fabs>},
-    {"ceil", 1, 1, on_number<std::ceil>},
-    {"contains", 2, 2, count_occurrences},
-    {"day", 1, 1, round_time<2>},
-    {"dayofmonth", 1, 1, part_of_date<&std::tm::tm_mday>},
-    {"dayofweek", 1, 1, part_of_date<&std::tm::tm_wday>},
-    {"dayofyear", 1, 1, part_of_date<&std::tm::tm_yday>},
-    {"exists", 1, 1,
+    {"abs", "number", "The absolute value.", 1, 1, on_number<std::fabs>},
+    {"case", "condition, then, else",
+     "The second argument if the first is true, and otherwise the third.", 3, 3},
+    {"ceil", "number", "The next higher integer.", 1, 1, on_number<std::ceil>},
+    {"contains", "text, part", "How often the part occurs in the text.", 2, 2, count_occurrences},
+    {"day", "time", "The beginning of the day.", 1, 1, round_time<2>},
+    {"dayofmonth", "time", "The day of the month, from 1.", 1, 1, part_of_date<&std::tm::tm_mday>},
+    {"dayofweek", "time", "The day of the week, with 0 for Sunday.", 1, 1,
+     part_of_date<&std::tm::tm_wday>},
+    {"dayofyear", "time", "The day of the year, from 0.", 1, 1, part_of_date<&std::tm::tm_yday>},
+    {"exists", "property", "1 if the row has a value for the property, and otherwise 0.", 1, 1,
      [](Values arguments) -> Result<Value> { return Value::of_truth(arguments[0].has_content()); },
      true},
-    {"exp", 1, 1, on_number<std::exp>},
-    {"floor", 1, 1, on_number<std::floor>},
-    {"format", 1, SIZE_MAX, format_text},
-    {"hour", 1, 1, round_time<1>},
-    {"log", 1, 1, on_number<std::log>},
-    {"log2", 1, 1, on_number<std::log2>},
-    {"lower", 1, 1, on_text<folded>},
-    {"minute", 1, 1, round_time<0>},
-    {"month", 1, 1, round_time<3>},
-    {"monthofyear", 1, 1, part_of_date<&std::tm::tm_mon>},
-    {"parsetime", 2, 2, parse_time},
-    {"split", 1, 3, split_text},
-    {"sqrt", 1, 1, on_number<std::sqrt>},
-    {"startswith", 2, 2, starts_with},
-    {"strlen", 1, 1, length_of},
-    {"substr", 3, 3, substring},
-    {"timefmt", 1, 2, format_time},
-    {"to_number", 1, 1, to_number},
-    {"to_str", 1, 1,
+    {"exp", "number", "The exponential function.", 1, 1, on_number<std::exp>},
+    {"floor", "number", "The next lower integer.", 1, 1, on_number<std::floor>},
+    {"format", "pattern, ...", "The pattern, with an argument in the place of each `%s`.", 1,
+     SIZE_MAX, format_text},
+    {"geodistance", "place, place",
+     "The distance in metres. A place is a text such as `\"13.4,52.5\"`, or two numbers.", 2, 4,
+     distance_on_earth, true},
+    {"hour", "time", "The beginning of the hour.", 1, 1, round_time<1>},
+    {"log", "number", "The natural logarithm.", 1, 1, on_number<std::log>},
+    {"log2", "number", "The logarithm to the base 2.", 1, 1, on_number<std::log2>},
+    {"lower", "text", "The text in lower case.", 1, 1, on_text<folded>},
+    {"matched_terms", "[count]",
+     "The words of the document that the query asks for, at most 100 by default.", 0, 1,
+     first_matched_terms, true, kMatchedTerms},
+    {"minute", "time", "The beginning of the minute.", 1, 1, round_time<0>},
+    {"month", "time", "The beginning of the month.", 1, 1, round_time<3>},
+    {"monthofyear", "time", "The month, with 0 for January.", 1, 1, part_of_date<&std::tm::tm_mon>},
+    {"parsetime", "text, pattern", "The time that the text names, read as by `strptime`.", 2, 2,
+     parse_time},
+    {"split", "text[, separators[, stripped]]",
+     "The list of the parts, by default between commas and without spaces.", 1, 3, split_text},
+    {"sqrt", "number", "The square root.", 1, 1, on_number<std::sqrt>},
+    {"startswith", "text, part", "1 if the text begins with the part, and otherwise 0.", 2, 2,
+     starts_with},
+    {"strlen", "text", "The length in bytes.", 1, 1, length_of},
+    {"substr", "text, offset, count",
+     "So many bytes of the text. Negative numbers count from its end.", 3, 3, substring},
+    {"timefmt", "time[, pattern]", "The time as a text, written as by `strftime`.", 1, 2,
+     format_time},
+    {"to_number", "value", "The value as a number.", 1, 1, to_number},
+    {"to_str", "value", "The value as a text.", 1, 1,
      [](Values arguments) -> Result<Value> { return Value::of_text(arguments[0].as_text()); }},
-    {"upper", 1, 1, on_text<in_upper_case>},
-    {"year", 1, 1, part_of_date<&std::tm::tm_year, 1900>},
+    {"upper", "text", "The text in upper case.", 1, 1, on_text<in_upper_case>},
+    {"year", "time", "The year.", 1, 1, part_of_date<&std::tm::tm_year, 1900>},
 };
 
 }  // namespace
+
+std::span<const Function> all_functions() { return kFunctions; }
 
 const Function* find_function(Bytes name) {
   for (const Function& function : kFunctions)

@@ -30,7 +30,12 @@ Grouping::Group& Grouping::find_group(std::int64_t& work) {
 Result<> Grouping::grow(Group& group, std::size_t bytes) {
   group.bytes += bytes;
   bytes_ += bytes;
-  return bytes_ <= bytes_max_ ? Result<>() : too_much_memory(bytes_max_);
+  if (std::ssize(groups_) > limits_.groups)
+    return fail(
+        fmt::format("the aggregation has more than {} groups, which is the limit in "
+                    "search-max-aggregate-groups (MAX_AGGREGATE_GROUPS)",
+                    limits_.groups));
+  return bytes_ <= limits_.bytes ? Result<>() : too_much_memory(limits_.bytes);
 }
 
 Result<> Grouping::add(const Row& row, std::int64_t& work) {
@@ -87,8 +92,8 @@ Emitted Grouping::emit(Row& row, bool is_partial, std::int64_t& work) {
   if (groups_.empty()) return Emitted::all;
   work -= kWorkOfGroup + kWorkOfReducer * std::ssize(reductions_);
   Group& group = groups_.front();
-  for (Accumulator& each : group.accumulators)
-    if (!is_partial && each.shed(work)) return Emitted::nothing_yet;
+  for (std::size_t i = 0; !is_partial && i < reductions_.size(); ++i)
+    if (group.accumulators[i].shed(reductions_[i], work)) return Emitted::nothing_yet;
   row.assign(keys_.size(), {});
   for (Unpacker keys(group.keys->first); Value & value : row) value.unpack(keys);
   bool has_more = false;

@@ -16,8 +16,12 @@ namespace banyan::search {
 
 class Grouping {
  public:
-  Grouping(std::vector<SortKey> keys, std::vector<Reduction> reductions, std::size_t bytes_max)
-      : keys_(std::move(keys)), reductions_(std::move(reductions)), bytes_max_(bytes_max) {}
+  struct Limits {
+    std::size_t bytes;
+    std::int64_t groups;
+  };
+  Grouping(std::vector<SortKey> keys, std::vector<Reduction> reductions, Limits limits)
+      : keys_(std::move(keys)), reductions_(std::move(reductions)), limits_(limits) {}
 
   Result<> add(const Row& row, std::int64_t& work);
   Result<> add_partial(const Row& row, std::int64_t& work);
@@ -39,7 +43,7 @@ class Grouping {
 
   const std::vector<SortKey> keys_;
   const std::vector<Reduction> reductions_;
-  const std::size_t bytes_max_;
+  const Limits limits_;
   std::deque<Group> groups_;
   Numbers numbers_;
   std::string packed_;  // the keys of the present row

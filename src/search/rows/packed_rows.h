@@ -33,6 +33,8 @@ class PackedRows {
 struct Found {
   std::uint64_t total = 0;
   PackedRows rows = {};
+  std::vector<tree::Tree> profiles = {};  // for FT.PROFILE, one of each shard
+  double milliseconds = 0;
 };
 
 }  // namespace banyan::search

@@ -9,7 +9,10 @@ Pipeline::Pipeline(std::vector<Stage> stages, std::size_t bytes_max) : bytes_max
     Step& step = steps_.emplace_back(std::move(each));
     const Stage& stage = step.stage;
     if (stage.kind == Stage::Kind::group)
-      step.grouping = std::make_unique<Grouping>(stage.keys, stage.reductions, bytes_max);
+      step.grouping = std::make_unique<Grouping>(stage.keys, stage.reductions,
+                                                 Grouping::Limits{bytes_max, stage.groups_max});
+    else if (stage.kind == Stage::Kind::fuse)
+      step.fuser = std::make_unique<Fuser>(*stage.fusion);
     else if (!stage.keys.empty())
       step.ranking = std::make_unique<Ranking>(stage.keys, stage.offset, stage.count);
   }
@@ -21,6 +24,7 @@ Result<> Pipeline::feed(std::size_t first, Row& row, std::int64_t& work) {
     const Stage& stage = step.stage;
     const std::uint64_t number = step.arrived++;
     if (step.grouping != nullptr) return step.grouping->add(row, work);
+    if (step.fuser != nullptr) return step.fuser->add(row, work), Result<>();
     if (step.ranking != nullptr) return (void)step.ranking->add(row, number, work), Result<>();
     TRY(const bool passes, stage.kind == Stage::Kind::arrange
                                ? number >= stage.offset && number - stage.offset < stage.count
@@ -67,6 +71,7 @@ Result<bool> Pipeline::finish(std::int64_t& work) {
     const Emitted emitted = step.grouping != nullptr
                                 ? step.grouping->emit(row, step.stage.is_partial, work)
                             : step.ranking != nullptr ? step.ranking->emit(row, number, work)
+                            : step.fuser != nullptr   ? step.fuser->emit(row, work)
                                                       : Emitted::all;
     if (emitted == Emitted::all) ++finished_;
     if (emitted != Emitted::row) continue;
@@ -89,6 +94,7 @@ std::size_t Pipeline::memory_bytes() const {
   for (const Step& step : steps_)
     bytes += step.grouping != nullptr  ? step.grouping->memory_bytes()
              : step.ranking != nullptr ? step.ranking->memory_bytes()
+             : step.fuser != nullptr   ? step.fuser->memory_bytes()
                                        : 0;
   return bytes;
 }

@@ -1,5 +1,5 @@
-// Pipeline: passes rows through the stages of FT.AGGREGATE, one row at a time. Only a grouping or a
-// sorting holds something back. The rows are copies, so the pipeline needs no locks.
+// Pipeline: passes rows through the stages of FT.AGGREGATE, one row at a time. Only a grouping, a
+// sorting or a fusion holds something back. The rows are copies, so the pipeline needs no locks.
 //
 // Vocabulary   *Work* is counted in units of about five nanoseconds. It does not depend on a clock,
 //              so a simulation divides a query at the same places in every run. The *total* is the
@@ -10,6 +10,7 @@
 #pragma once
 
 #include "search/rows/expression.h"
+#include "search/rows/fusion.h"
 #include "search/rows/grouping.h"
 #include "search/rows/packed_rows.h"
 
@@ -19,7 +20,7 @@ namespace banyan::search {
 inline constexpr std::int64_t kWorkOfSlice = 200'000;
 
 struct Stage {
-  enum class Kind : std::uint8_t { apply, filter, group, arrange };
+  enum class Kind : std::uint8_t { apply, filter, group, arrange, fuse };
   Kind kind = Kind::apply;
   Expression expression = {};
   std::size_t slot = 0;            // where `apply` stores its result
@@ -28,6 +29,8 @@ struct Stage {
   std::size_t offset = 0, count = 0;  // the rows that `arrange` keeps
   bool sets_total = false;            // to the number of these rows
   bool is_partial = false;            // `group` gives partial rows (grouping.h)
+  std::int64_t groups_max = INT64_MAX;
+  std::shared_ptr<const Fusion> fusion = {};
 };
 
 class Pipeline {
@@ -50,6 +53,7 @@ class Pipeline {
     Stage stage;
     std::unique_ptr<Grouping> grouping = {};
     std::unique_ptr<Ranking> ranking = {};
+    std::unique_ptr<Fuser> fuser = {};
     std::uint64_t arrived = 0, passed = 0;
   };
 

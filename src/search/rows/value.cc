@@ -44,7 +44,7 @@ std::optional<double> Value::as_number() const {
 
 std::string Value::as_text() const {
   if (is(Kind::number) && text.empty()) return format_number(number);
-  return is(Kind::list) ? "" : text;
+  return kind >= Kind::list ? "" : text;
 }
 
 void Value::add(const Value& item) {
@@ -59,7 +59,7 @@ void Value::add_text(Bytes item) { pack_kind_and_text(text, Kind::text, item); }
 
 std::vector<Value> Value::items() const {
   std::vector<Value> all;
-  for (Unpacker in(text); !in.is_at_end();) all.emplace_back().unpack(in, Kind::text);
+  for (Unpacker in(text); !in.is_at_end();) all.emplace_back().unpack(in, false);
   return all;
 }
 
@@ -71,10 +71,10 @@ void Value::pack(std::string& out) const {
   if (is_spelled) pack_text(out, text);
 }
 
-void Value::unpack(Unpacker& in, Kind last_kind) {
-  const std::uint64_t code = in.number(kSpelledNumber);
+void Value::unpack(Unpacker& in, bool may_be_list) {
+  const std::uint64_t code = in.number(std::to_underlying(Kind::tree));
   kind = code == kSpelledNumber ? Kind::number : static_cast<Kind>(code);
-  if (kind > last_kind) in.spoil();
+  if (is(Kind::list) && !may_be_list) in.spoil();
   number = is(Kind::number) ? in.fixed<double>() : 0;
   text.clear();
   if (code >= std::to_underlying(Kind::text)) text.append(in.text());
@@ -89,12 +89,22 @@ void Value::write(resp::ReplyWriter& reply) const {
       return reply.bulk(as_text());
     case Kind::text:
       return reply.bulk(text);
+    case Kind::tree:
+      return tree::write(reply, text);
     case Kind::list:
       break;
   }
   const std::vector<Value> all = items();
   reply.array(all.size());
   for (const Value& item : all) item.write(reply);
+}
+
+tree::Tree Value::as_tree() const {
+  if (!is(Kind::list))
+    return is(Kind::tree) ? text : has_content() ? tree::text(as_text()) : tree::null();
+  std::vector<tree::Tree> all;
+  for (const Value& item : items()) all.push_back(item.as_tree());
+  return tree::list(all);
 }
 
 std::string format_number(double number) {

@@ -13,13 +13,17 @@
 #include <string>
 #include <vector>
 
+#include "base/hash.h"
 #include "base/packing.h"
-#include "resp/reply_writer.h"
+#include "search/rows/tree.h"
 
 namespace banyan::search {
 
+// For hashes that must be the same on all servers, and that no table depends on.
+inline constexpr HashSecret kPublicSecret{0x243f6a8885a308d3, 0x13198a2e03707344};
+
 struct Value {
-  enum class Kind : std::uint8_t { missing, null, number, text, list };
+  enum class Kind : std::uint8_t { missing, null, number, text, list, tree = 6 };
 
   static Value null() { return {Kind::null}; }
   static Value of_number(double number) { return {Kind::number, number}; }
@@ -27,6 +31,7 @@ struct Value {
   static Value of_stored_number(double number, const std::function<std::string()>& spelling);
   static Value of_truth(bool holds) { return of_number(holds ? 1 : 0); }
   static Value of_text(std::string text) { return {Kind::text, 0, std::move(text)}; }
+  static Value of_tree(tree::Tree packed) { return {Kind::tree, 0, std::move(packed)}; }
   static Value list() { return {Kind::list}; }
 
   bool is(Kind wanted) const { return kind == wanted; }
@@ -42,8 +47,9 @@ struct Value {
   std::vector<Value> items() const;
 
   void pack(std::string& out) const;
-  void unpack(Unpacker& in, Kind last_kind = Kind::list);
+  void unpack(Unpacker& in, bool may_be_list = true);
   void write(resp::ReplyWriter& reply) const;
+  tree::Tree as_tree() const;
 
   Kind kind = Kind::missing;
   double number = 0;

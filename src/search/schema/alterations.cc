@@ -82,7 +82,7 @@ Result<Alterations> Alterations::parse(Arguments& arguments, std::uint64_t versi
   for (Bytes& text : texts)
     if (arguments.take("SCORE_FIELD")) text = arguments.text().value_or("");
   Alterations read({}, version);
-  TRY(read.definition_, parse_definition(arguments, true));
+  TRY(read.definition_, parse_definition(arguments));
   Unpacker in(texts[1]);
   read.since_ = in.number(version);
   bool has_version = false;

@@ -23,6 +23,7 @@ class Alterations {
   // Reads words() and the definition that follows them.
   static Result<Alterations> parse(Arguments& arguments, std::uint64_t version);
   Words words() const;
+  std::uint64_t since() const { return since_; }
   const Definition& definition() const { return definition_; }
 
   // Records an FT.ALTER whose result is `altered`.

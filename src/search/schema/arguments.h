@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "search/rows/described.h"
 
 namespace banyan::search {
 
@@ -22,14 +23,21 @@ inline std::vector<Bytes> views_of(const Words& words) { return {words.begin(), 
 inline std::unexpected<Error> fail_as_redis(std::string text) {
   return fail(Errc::custom, std::move(text));
 }
+// The same with one of the codes that Redis 8.8 puts first, such as SEARCH_SYNTAX.
+inline std::unexpected<Error> fail_with_code(Bytes code, Bytes text) {
+  return fail_as_redis("SEARCH_" + std::string(code) + ' ' + std::string(text));
+}
 // For an option that RediSearch has and Banyan lacks.
 std::unexpected<Error> unsupported(Bytes what);
 
 class Arguments {
  public:
-  explicit Arguments(std::span<const Bytes> words) : rest_(words) {}
+  // `owner` is what errors name until an option has been read.
+  explicit Arguments(std::span<const Bytes> words, Bytes owner = "the command")
+      : rest_(words), option_(owner) {}
 
   bool is_at_end() const { return rest_.empty(); }
+  std::span<const Bytes> rest() const { return rest_; }
   // Passes over the next word if it is this token, in any case.
   bool take(Bytes token);
   // The same for any of several tokens. Returns the one that was found.
@@ -45,7 +53,51 @@ class Arguments {
 
  private:
   std::span<const Bytes> rest_;
-  Bytes option_ = "the command";
+  Bytes option_;
 };
+
+// One row of a parser's table. `parse` reads the words that follow the name.
+template <class Target>
+struct Option {
+  Bytes name, arguments, summary;
+  Result<> (*parse)(Target& target, Arguments& words) = nullptr;  // null if it needs no action
+};
+
+// Returns false if the next word is none of these options.
+template <class Target, std::size_t kSize>
+Result<bool> parse_option(const Option<Target> (&table)[kSize], Target& target,
+                          Arguments& arguments) {
+  for (const Option<Target>& option : table) {
+    if (!arguments.take(option.name)) continue;
+    if (option.parse != nullptr) TRY_DO(option.parse(target, arguments));
+    return true;
+  }
+  return false;
+}
+
+// The same, but any other word is an error.
+template <class Target, std::size_t kSize>
+Result<> require_option(const Option<Target> (&table)[kSize], Target& target,
+                        Arguments& arguments) {
+  TRY(const bool is_known, parse_option(table, target, arguments));
+  return is_known ? Result<>() : arguments.unknown();
+}
+
+// Functions for Option::parse, which set a member of the target.
+template <auto kMember, bool kValue = true, class Target>
+Result<> set_flag(Target& target, Arguments&) {
+  return target.*kMember = kValue, Result<>();
+}
+template <auto kMember, class Target>
+Result<> set_text(Target& target, Arguments& arguments) {
+  TRY(target.*kMember, arguments.text());
+  return {};
+}
+template <auto kMember, std::int64_t kLeast, std::int64_t kMost, class Target>
+Result<> set_integer(Target& target, Arguments& arguments) {
+  TRY(const std::int64_t number, arguments.integer(kLeast, kMost));
+  target.*kMember = static_cast<std::remove_reference_t<decltype(target.*kMember)>>(number);
+  return {};
+}
 
 }  // namespace banyan::search

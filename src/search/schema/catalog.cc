@@ -46,7 +46,7 @@ Result<> read_entry_words(Catalog::Entry& entry) {
       TRY(Alterations alterations, Alterations::parse(arguments, entry.version));
       set_alterations(entry, std::move(alterations));
     } else {
-      TRY(Definition definition, parse_definition(arguments, true));
+      TRY(Definition definition, parse_definition(arguments));
       entry.definition = std::make_shared<const Definition>(std::move(definition));
     }
   } else if (arguments.take("ALIAS")) {
@@ -54,6 +54,29 @@ Result<> read_entry_words(Catalog::Entry& entry) {
   }
   if (!in.is_good() || !arguments.is_at_end()) return fail("an entry of the catalog is damaged");
   return {};
+}
+
+void pack_triple(std::string& out, Bytes name, std::uint64_t version, Bytes packed_words) {
+  pack_text(out, name);
+  pack_number(out, version);
+  pack_text(out, packed_words);
+}
+
+std::string packed(std::initializer_list<Bytes> words) {
+  std::string out;
+  for (const Bytes word : words) pack_text(out, word);
+  return out;
+}
+
+// Returns false if the entry is not one of the lists.
+bool read_item(Bytes name, const Catalog::Entry& entry, WordLists& lists) {
+  Unpacker in(entry.packed_words);
+  const Bytes kind = in.text(), word = in.text(), group = in.text();
+  const bool is_synonym = kind == "SYNONYM";
+  if (!in.is_good() || (!is_synonym && kind != "WORD" && kind != "NOWORD")) return kind == "DIGEST";
+  lists.put({is_synonym, std::string(name), std::string(word), std::string(group)},
+            {entry.version, kind != "NOWORD"});
+  return true;
 }
 
 }  // namespace
@@ -65,25 +88,42 @@ Result<Catalog> Catalog::decode(Bytes bytes) {
     const Bytes name = in.text();
     Entry entry{.version = in.number(INT64_MAX), .packed_words = std::string(in.text())};
     if (!in.is_good()) return fail("the catalog of indexes is damaged");
+    if (read_item(name, entry, catalog.word_lists_)) continue;
     TRY_DO(read_entry_words(entry));
     if (const auto [first, is_new] = catalog.entries_.emplace(name, entry); !is_new)
       first->second.replaced = std::make_shared<const Entry>(std::move(entry));
   }
+  for (const auto& [name, entry] : catalog.entries_)
+    catalog.word_lists_.erase_synonyms(name, entry.birth());
   return catalog;
 }
 
 std::string Catalog::encode(bool with_replaced) const {
   std::string out(resp::kCatalogMark);
-  const auto add = [&](Bytes name, const Entry& entry) {
-    pack_text(out, name);
-    pack_number(out, entry.version);
-    pack_text(out, entry.packed_words);
-  };
   for (const auto& [name, entry] : entries_) {
-    add(name, entry);
-    if (with_replaced && entry.replaced != nullptr) add(name, *entry.replaced);
+    pack_triple(out, name, entry.version, entry.packed_words);
+    if (with_replaced && entry.replaced != nullptr)
+      pack_triple(out, name, entry.replaced->version, entry.replaced->packed_words);
   }
+  for (const auto& [item, state] : word_lists_.items())
+    pack_triple(out, item.list, state.version,
+                packed({item.is_synonym    ? "SYNONYM"
+                        : state.is_present ? "WORD"
+                                           : "NOWORD",
+                        item.word, item.group}));
   return out;
+}
+
+bool Catalog::needs_whole_engine() const {
+  return !word_lists_.items().empty() || std::ranges::any_of(entries_, [](const Named& each) {
+    return each.second.definition != nullptr && each.second.definition->needs_whole_engine();
+  });
+}
+
+Catalog Catalog::without_word_lists() const {
+  Catalog part;
+  part.entries_ = entries_;
+  return part;
 }
 
 const Catalog::Entry* Catalog::find(Bytes name) const {
@@ -97,10 +137,15 @@ const Catalog::Named* Catalog::find_index(Bytes name) const {
   return found != entries_.end() && found->second.definition != nullptr ? &*found : nullptr;
 }
 
-Catalog Catalog::about(Bytes name) const {
+std::string Catalog::encode_about(Bytes name) const {
   Catalog part;
-  if (const Named* const index = find_index(name)) part.entries_ = {*index, *entries_.find(name)};
-  return part;
+  const Named* const index = find_index(name);
+  if (index == nullptr) return part.encode();
+  part.entries_ = {*index, *entries_.find(name)};
+  std::string out = part.encode();
+  if (const std::uint64_t digest = word_lists_.digest_of(index->first))
+    pack_triple(out, index->first, digest, packed({"DIGEST"}));
+  return out;
 }
 
 Catalog Catalog::later_than(const Catalog& other) const {
@@ -111,6 +156,15 @@ Catalog Catalog::later_than(const Catalog& other) const {
     if (theirs == nullptr || merged.is_later_than(*theirs))
       later.entries_.emplace(name, std::move(merged));
   }
+  for (const auto& [item, state] : word_lists_.items()) {
+    const Entry* const index = !item.is_synonym        ? nullptr
+                               : later.find(item.list) ? later.find(item.list)
+                                                       : other.find(item.list);
+    const WordLists::State* const theirs = other.word_lists_.find(item);
+    if ((index == nullptr || state.version > index->birth()) &&
+        (theirs == nullptr || state > *theirs))
+      later.word_lists_.put(item, state);
+  }
   return later;
 }
 
@@ -120,10 +174,13 @@ Catalog Catalog::unions_with(const Catalog& other) const {
 
 void Catalog::merge(const Catalog& other) {
   bool has_drops = false;
-  for (auto& [name, entry] : other.later_than(*this).entries_) {
+  Catalog later = other.later_than(*this);
+  for (auto& [name, entry] : later.entries_) {
     has_drops |= entry.is_dropped();
+    word_lists_.erase_synonyms(name, entry.birth());
     entries_[name] = std::move(entry);
   }
+  for (const auto& [item, state] : later.word_lists_.items()) word_lists_.put(item, state);
   if (has_drops && entries_.size() > kDroppedNamesMax) forget_old_drops();
 }
 
@@ -172,8 +229,24 @@ void Catalog::drop(const Catalog& base, Bytes name, UnixMs now) {
   std::uint64_t latest = 0;
   for (const auto& [other, entry] : base.entries_)
     if (entry.is_dropped()) ++count, latest = std::max(latest, entry.version);
-  const std::uint64_t least = count < kDroppedNamesMax ? 0 : std::min(latest + 1, 0UL + INT64_MAX);
+  std::uint64_t least = count < kDroppedNamesMax ? 0 : std::min(latest + 1, 0UL + INT64_MAX);
+  base.word_lists_.visit_from({true, std::string(name)},
+                              [&least](const auto&, WordLists::State state) {
+                                return least = std::max(least, state.version), true;
+                              });
   entries_[std::string(name)] = {.version = std::max(base.next_version(name, now), least)};
+}
+
+bool Catalog::list(const Catalog& base, const WordLists::Item& item, bool is_present, UnixMs now) {
+  if (base.word_lists_.has(item) == is_present || word_lists_.find(item) != nullptr) return false;
+  const WordLists::State* const before = base.word_lists_.find(item);
+  const std::uint64_t least = item.is_synonym     ? base.next_version(item.list, now)
+                              : before != nullptr ? before->version + 1
+                                                  : 0;
+  word_lists_.put(
+      item, {std::min<std::uint64_t>(std::max(least, static_cast<std::uint64_t>(now)), INT64_MAX),
+             is_present});
+  return true;
 }
 
 void Catalog::set_replaced(const Catalog& base) {

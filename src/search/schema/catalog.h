@@ -1,4 +1,5 @@
-// Catalog: the indexes and aliases of one database, in a form that any two copies can merge.
+// Catalog: the indexes, aliases and lists of words of one database, in a form that any two copies
+// can merge.
 //
 // How it works  Each name has a version, which is the time of its last change, and of two entries
 //               the one with the higher version wins. Only concurrent FT.ALTERs are united
@@ -6,10 +7,14 @@
 //               server which has missed the drop cannot bring the index back. Shards, replicas and
 //               active sites thus agree once they have seen the same entries, in whatever order.
 // Vocabulary    A *change* is a catalog that has only the entries which a command has altered.
-// Invariants    A union of two entries is later than both, unless it equals one of them.
+// Invariants    A union of two entries is later than both, unless it equals one of them. The
+//               synonyms of a name are later than its last creation or drop, which thus removes the
+//               earlier ones.
 // Layout        resp::kCatalogMark, and then for each entry its name, its version and its words
 //               (base/packing.h). The words are none, ALIAS and a name, or INDEX and the arguments
 //               of FT.CREATE. A second entry with the same name is the one that the first replaced.
+//               The items of word_lists.h follow in the same form, with the words SYNONYM, WORD or
+//               NOWORD, and their texts.
 // Threads       None; a value. Definitions are shared and never change.
 #pragma once
 
@@ -18,6 +23,7 @@
 
 #include "base/time.h"
 #include "search/schema/alterations.h"
+#include "search/schema/word_lists.h"
 
 namespace banyan::search {
 
@@ -36,6 +42,7 @@ class Catalog {
     // What its author held, or null if that is unknown. It has no effect on merges (losses.h).
     std::shared_ptr<const Entry> replaced = {};
 
+    std::uint64_t birth() const { return alterations != nullptr ? alterations->since() : version; }
     bool is_dropped() const { return definition == nullptr && !target; }
     bool is_later_than(const Entry& other) const {
       return std::tie(version, packed_words) > std::tie(other.version, other.packed_words);
@@ -48,12 +55,16 @@ class Catalog {
   std::string encode(bool with_replaced = false) const;
 
   const Entries& entries() const { return entries_; }
-  bool is_empty() const { return entries_.empty(); }
+  const WordLists& word_lists() const { return word_lists_; }
+  bool is_empty() const { return entries_.empty() && word_lists_.items().empty(); }
+  // Returns whether version 0.4.0 would refuse the catalog.
+  bool needs_whole_engine() const;
+  Catalog without_word_lists() const;
   const Entry* find(Bytes name) const;  // null if the name has none
   // Returns the index with this name or alias, or null.
   const Named* find_index(Bytes name) const;
-  // Returns only the entries that find_index() would look at.
-  Catalog about(Bytes name) const;
+  // Encodes only the entries that find_index() would look at, and the digest of their synonyms.
+  std::string encode_about(Bytes name) const;
   // Returns the entries that `other` would get if it merged this catalog.
   Catalog later_than(const Catalog& other) const;
   // Returns those of them that neither catalog has.
@@ -66,6 +77,8 @@ class Catalog {
   void alter(const Catalog& base, Bytes name, const Definition& altered, UnixMs now);
   void point(const Catalog& base, Bytes alias, Bytes index, UnixMs now);
   void drop(const Catalog& base, Bytes name, UnixMs now);
+  // Returns false if `base` has the item in that state already.
+  bool list(const Catalog& base, const WordLists::Item& item, bool is_present, UnixMs now);
   // Records that the entries replace those of `base`.
   void set_replaced(const Catalog& base);
 
@@ -74,6 +87,7 @@ class Catalog {
   void forget_old_drops();
 
   Entries entries_;
+  WordLists word_lists_;
 };
 
 }  // namespace banyan::search

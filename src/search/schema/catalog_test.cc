@@ -135,7 +135,7 @@ TEST(CatalogTest, a_server_that_unites_nothing_ends_with_the_same_definitions) {
       std::vector<Bytes> words;
       for (Unpacker in(entry.packed_words); !in.is_at_end();) words.push_back(in.text());
       Arguments arguments(std::span<const Bytes>(words).subspan(1));
-      ASSERT_EQ(*parse_definition(arguments, true), *entry.definition);
+      ASSERT_EQ(*parse_definition(arguments), *entry.definition);
     }
   }
 }

@@ -28,7 +28,10 @@ class ChangePlanner {
     if (command_ == "ft.create") return create();
     if (command_ == "ft.aliasdel") return delete_alias();
     if (command_ == "ft.aliasadd" || command_ == "ft.aliasupdate") return point_alias();
+    if (command_.starts_with("ft.dict")) return list_words({.list = std::string(name_)});
     const Catalog::Named* const index = catalog_.find_index(name_);
+    if (command_ == "ft.synupdate")
+      return index != nullptr ? add_synonyms(index->first) : conflict(index_not_found(name_));
     if (index == nullptr) return conflict(unknown_index());
     return command_ == "ft.alter" ? alter(*index) : drop(*index);
   }
@@ -56,7 +59,7 @@ class ChangePlanner {
     const Bytes encoded_base = arguments_.text().value_or("");
     if (encoded_base.empty()) return {};
     TRY(const Catalog base, Catalog::decode(encoded_base));
-    const Catalog news = catalog_.later_than(base);
+    const Catalog news = catalog_.without_word_lists().later_than(base);
     for (const auto& [name, entry] : entries.entries())
       if (const auto ours = news.entries().find(name);
           ours != news.entries().end() &&
@@ -69,14 +72,14 @@ class ChangePlanner {
     if (catalog_.find_index(name_) != nullptr)
       return conflict(fail_as_redis("Index already exists"));
     TRY_DO(check_room());
-    TRY(Definition definition, parse_definition(arguments_, is_replayed_));
+    TRY(Definition definition, parse_definition(arguments_));
     drop_aliases_of(name_);  // another site may have added them while the index was dropped here
     change_.entries.define(catalog_, name_, std::move(definition), now_);
     return {};
   }
 
   Result<> alter(const Catalog::Named& index) {
-    if (arguments_.take("SKIPINITIALSCAN")) return unsupported("SKIPINITIALSCAN in FT.ALTER");
+    (void)arguments_.take("SKIPINITIALSCAN");  // an index has each field of all its keys
     if (!arguments_.take("SCHEMA") || !arguments_.take("ADD"))
       return fail("FT.ALTER needs SCHEMA ADD, followed by fields");
     Definition definition = *index.second.definition;
@@ -128,6 +131,28 @@ class ChangePlanner {
   Result<> delete_alias() {
     if (!present().target) return conflict(fail_as_redis("Alias does not exist"));
     change_.entries.drop(catalog_, name_, now_);
+    return {};
+  }
+
+  // Queries look the synonyms up, so they apply to all keys at once, and there is no scan to skip.
+  Result<> add_synonyms(const std::string& index) {
+    TRY(const Bytes group, arguments_.text());
+    (void)arguments_.take("SKIPINITIALSCAN");
+    return list_words({.is_synonym = true, .list = index, .group = std::string(group)});
+  }
+
+  Result<> list_words(WordLists::Item item) {
+    const bool adds = command_ != "ft.dictdel";
+    if (adds && !is_replayed_ &&
+        catalog_.word_lists().items().size() + arguments_.rest().size() > kListedItemsMax)
+      return fail(fmt::format("a database may have at most {} synonyms and words of dictionaries",
+                              kListedItemsMax));
+    std::int64_t count = 0;
+    for (const Bytes word : arguments_.rest()) {
+      item.word = item.is_synonym ? folded(word) : std::string(word);
+      if (!word.empty() && change_.entries.list(catalog_, item, adds, now_)) ++count;
+    }
+    if (!item.is_synonym) change_.count = count;
     return {};
   }
 

@@ -1,5 +1,5 @@
-// Computes what the commands that define indexes and aliases do to a catalog. A server, a
-// coordinator, and the programs that read files and streams all use these functions.
+// Computes what the commands for indexes, aliases, synonyms and dictionaries do to a catalog. A
+// server, a coordinator, and the programs that read files and streams all use these functions.
 //
 // Threads   None; pure functions.
 // Failure   The errors have the texts of RediSearch 2.10, which libraries test for.
@@ -13,6 +13,7 @@ struct Change {
   Catalog entries = {};
   // The index whose keys must be deleted before the change is merged.
   std::optional<std::string> purged = {};
+  std::optional<std::int64_t> count = {};  // the reply, unless that is OK
 };
 
 // The error of FT._MERGE if an entry is later than that in the base which the command names.
@@ -31,6 +32,10 @@ class Catalogs {
   std::map<std::uint64_t, Catalog> by_database;
 };
 
+// The commands that version 0.4.0 lacked have the text of Redis 8.8.
+inline std::unexpected<Error> index_not_found(Bytes name) {
+  return fail_with_code("INDEX_NOT_FOUND", "Index not found: " + std::string(name.substr(0, 256)));
+}
 inline std::unexpected<Error> unknown_index() { return fail_as_redis("Unknown index name"); }
 
 }  // namespace banyan::search

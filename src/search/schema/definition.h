@@ -2,7 +2,7 @@
 // the catalog gives it one.
 //
 // Vocabulary   The *path* of a field is the field of a hash, or a JSONPath. Its *name* is what
-//              queries call it. A command is *replayed* if another server has already accepted it.
+//              queries call it.
 // Invariants   Parsing words() gives an equal definition.
 // Threads      None; a value.
 // Failure      An option that Banyan lacks is refused by its name.
@@ -13,9 +13,12 @@
 
 namespace banyan::search {
 
-inline constexpr std::size_t kFieldsMax = 1024, kListedWordsMax = 10000;
+inline constexpr std::size_t kFieldsMax = 1024, kListedWordsMax = 10000, kUsualStemmedBytesMin = 4;
+// FT.ADD puts its options into these fields of a hash.
+inline constexpr Bytes kScoreField = "__score", kLanguageField = "__language",
+                       kPayloadField = "__payload";
 
-enum class FieldType : std::uint8_t { text, tag, numeric, geo, vector };
+enum class FieldType : std::uint8_t { text, tag, numeric, geo, vector, shape };
 Bytes name_of(FieldType type);
 
 struct Field {
@@ -27,8 +30,12 @@ struct Field {
   bool is_unindexed = false, is_unstemmed = false, indexes_empty = false, indexes_missing = false;
   bool has_suffix_trie = false;  // only reported, because any field can be searched by suffix
   VectorOptions vector = {};
+  std::string phonetic_matcher = {};  // empty unless words are also found by their sound
+  bool is_spherical = false;          // of shapes
 
   bool has_graph() const { return type == FieldType::vector && !vector.is_flat(); }
+  // Whether its texts are sorted and grouped in lower case. In JSON they never are.
+  bool sorts_folded() const { return is_sortable && !sorts_unfolded && !is_case_sensitive; }
   // Returns the options that have no argument.
   std::vector<Bytes> flags() const;
   Words words() const;
@@ -42,6 +49,11 @@ struct Definition {
   double score = 1;
   StopWords stop_words = StopWords::english();
   bool skips_scan = false;
+  std::string payload_field = {};
+  std::size_t stemmed_bytes_min = kUsualStemmedBytesMin;
+  std::uint32_t idle_seconds_max = 0;  // 0 unless the index is TEMPORARY
+  // These save memory in Redis. Here the first two only forbid highlighting, as they do there.
+  bool has_offsets = true, has_highlights = true, has_field_flags = true, has_frequencies = true;
   std::vector<Field> fields = {};
 
   // Returns null if there is no field of that name.
@@ -50,22 +62,41 @@ struct Definition {
     return static_cast<std::size_t>(&field - fields.data());
   }
   bool covers(Bytes key) const;
+  // These three return where a key has such a value, or nothing.
+  Bytes language_path() const {
+    return language_field.empty() && !is_json ? kLanguageField : language_field;
+  }
+  Bytes score_path() const { return score_field.empty() && !is_json ? kScoreField : score_field; }
+  Bytes payload_path() const {
+    return payload_field.empty() && !is_json ? kPayloadField : payload_field;
+  }
   // Returns whether this definition equals `earlier`, apart from further fields.
   bool extends(const Definition& earlier) const;
   bool has_options_of(const Definition& other) const {
     return option_words() == other.option_words();
   }
+  std::vector<Bytes> savings() const;  // NOOFFSETS and its like
+  // Returns whether version 0.4.0 would refuse the definition.
+  bool needs_whole_engine() const;
   Words option_words() const;  // those before SCHEMA
   Words words() const;
   bool operator==(const Definition&) const = default;
 };
 
 // Reads the arguments of FT.CREATE that follow the name.
-Result<Definition> parse_definition(Arguments& arguments, bool is_replayed);
+Result<Definition> parse_definition(Arguments& arguments);
 Result<Field> parse_field(const Definition& definition, Arguments& arguments);
 // Reads fields up to the end of the arguments.
 Result<> add_fields(Definition& definition, Arguments& arguments);
-// Returns the name in lower case, or an error if there is no stemmer for it.
+// Returns the name in lower case, or an error if it is unknown.
 Result<std::string> parse_language(Bytes name);
+std::span<const Bytes> all_languages();
+// Such a language has no spaces between its words.
+inline bool is_ideographic(Bytes language) {
+  return language == "chinese" || language == "japanese";
+}
+
+std::vector<Described> describe_index_options();
+std::vector<Described> describe_field_options();
 
 }  // namespace banyan::search

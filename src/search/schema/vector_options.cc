@@ -30,8 +30,34 @@ Result<> parse_graph_option(VectorOptions& options, Arguments& arguments) {
     TRY(options.extra_width, parse_count(arguments, 1, kWidthMax));
   } else if (arguments.take("EPSILON")) {
     TRY(options.epsilon, arguments.real(0, 1e9));
+  } else if (arguments.take_any(
+                 {"COMPRESSION", "TRAINING_THRESHOLD"})) {  // these only save memory in Redis
+    TRY_DO(arguments.text());
+  } else if (arguments.take("RERANK")) {
+    return fail("RERANK applies only to the disk-based indexes of Redis");
   } else {
     return arguments.unknown();
+  }
+  return {};
+}
+
+// SVS-VAMANA is another name for the same graph, whose lowest level has twice M links.
+Result<> parse_vamana_option(VectorOptions& options, Arguments& arguments) {
+  if (arguments.take("GRAPH_MAX_DEGREE")) {
+    TRY(const std::uint32_t degree, parse_count(arguments, 1, kWidthMax));
+    options.graph.links = std::clamp<std::uint32_t>(degree / 2, 2, vectors::kLinksMax);
+  } else if (arguments.take("CONSTRUCTION_WINDOW_SIZE")) {
+    TRY(const std::uint32_t width, parse_count(arguments, 1, kWidthMax));
+    options.graph.build_width = std::min(width, 4096U);
+  } else if (arguments.take("SEARCH_WINDOW_SIZE")) {
+    TRY(options.extra_width, parse_count(arguments, 1, kWidthMax));
+  } else if (arguments.take("COMPRESSION")) {  // every graph has codes of eight bits
+    constexpr Bytes kNames[] = {"LVQ8", "LVQ4", "LVQ4x4", "LVQ4x8", "LeanVec4x8", "LeanVec8x8"};
+    TRY_DO(parse_choice<std::size_t>(arguments, "COMPRESSION", kNames));
+  } else if (arguments.take_any({"TRAINING_THRESHOLD", "REDUCE"})) {
+    TRY_DO(arguments.integer(0, INT64_MAX));
+  } else {
+    return parse_graph_option(options, arguments);
   }
   return {};
 }
@@ -39,11 +65,10 @@ Result<> parse_graph_option(VectorOptions& options, Arguments& arguments) {
 }  // namespace
 
 Result<VectorOptions> parse_vector_options(Arguments& arguments) {
-  if (arguments.take("SVS-VAMANA")) return unsupported("SVS-VAMANA");
-  const std::optional<Bytes> algorithm = arguments.take_any({"FLAT", "HNSW"});
-  if (!algorithm) return fail("VECTOR needs FLAT or HNSW");
+  const std::optional<Bytes> algorithm = arguments.take_any({"FLAT", "HNSW", "SVS-VAMANA"});
+  if (!algorithm) return fail("VECTOR needs FLAT, HNSW or SVS-VAMANA");
   VectorOptions options;
-  if (algorithm == "HNSW") options.graph = {.links = 16, .build_width = 200};
+  if (algorithm != "FLAT") options.graph = {.links = 16, .build_width = 200};
   TRY(const std::span<const Bytes> words, arguments.list());
   std::optional<vectors::Element> element;
   std::optional<vectors::Metric> metric;
@@ -58,11 +83,18 @@ Result<VectorOptions> parse_vector_options(Arguments& arguments) {
     } else if (list.take_any({"INITIAL_CAP", "BLOCK_SIZE"})) {  // memory is taken as it is needed
       TRY_DO(list.integer(0, INT64_MAX));
     } else {
-      TRY_DO(parse_graph_option(options, list));
+      TRY_DO(algorithm == "SVS-VAMANA" ? parse_vamana_option(options, list)
+                                       : parse_graph_option(options, list));
     }
   }
   if (!element || !metric || dimension == 0)
     return fail(fmt::format("{} needs TYPE, DIM and DISTANCE_METRIC", *algorithm));
+  const auto names = [&](Bytes option) {
+    return std::ranges::any_of(words,
+                               [&](Bytes word) { return equals_ignoring_case(word, option); });
+  };
+  if (names("TRAINING_THRESHOLD") && !names("COMPRESSION"))
+    return fail("TRAINING_THRESHOLD needs COMPRESSION");
   options.graph.space = {*element, *metric, dimension};
   return options;
 }

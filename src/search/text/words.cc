@@ -51,7 +51,10 @@ void fold_case(std::string& text) {
     all_bits |= static_cast<unsigned char>(c);
     c = to_lower(c);
   }
-  if (all_bits >= 128) text = map_characters(text, utf8proc_tolower);
+  if (all_bits < 128) return;
+  text = map_characters(text, utf8proc_tolower);
+  // Most programs turn the Turkish U+0130 into an i with a combining dot, and utf8proc into an i.
+  for (std::size_t at = 0; (at = text.find("i\xcc\x87", at)) != Bytes::npos;) text.erase(at + 1, 2);
 }
 
 std::string folded(Bytes text) {
@@ -72,23 +75,17 @@ std::string unescaped(Bytes text) {
   return out;
 }
 
-bool take_word(Bytes& text, std::string& word) {
-  word.clear();
-  std::size_t at = 0;
-  while (at < text.size()) {
-    const std::size_t begin = at;
-    while (at < text.size() && is_word_byte(text[at])) ++at;
-    word.append(text.substr(begin, at - begin));
-    if (at + 1 < text.size() && text[at] == '\\') {
-      word += text[++at];
-    } else if (!word.empty()) {
-      break;
-    }
-    at = std::min(at + 1, text.size());
-  }
-  text.remove_prefix(at);
-  fold_case(word);
-  return !word.empty();
+std::size_t size_of_wide_separator(Bytes text) {
+  const auto byte = [text](std::size_t at) {
+    return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U;
+  };
+  if (byte(0) == 0xc2) return byte(1) == 0xa0 || byte(1) == 0xab || byte(1) == 0xbb ? 2 : 0;
+  if ((byte(0) != 0xe2 && byte(0) != 0xe3) || byte(1) >> 6 != 2 || byte(2) >> 6 != 2) return 0;
+  const unsigned code = (byte(0) & 15) << 12 | (byte(1) & 63) << 6 | (byte(2) & 63);
+  const bool is_space = code <= 0x200a || code == 0x2028 || code == 0x2029 || code == 0x202f ||
+                        code == 0x205f || code == 0x3000;
+  const bool is_quote = (code >= 0x2018 && code <= 0x201f) || code == 0x2039 || code == 0x203a;
+  return is_space || is_quote ? 3 : 0;
 }
 
 StopWords StopWords::english() {

@@ -1,7 +1,8 @@
-// Divides text into words by the rules of RediSearch, and compares words with patterns.
+// Defines words by the rules of RediSearch, and compares them with patterns.
 //
 // Vocabulary   A *word* ends at white space, a control character or ASCII punctuation other than
-//              the underscore, unless a backslash precedes that character. Words are *folded*,
+//              the underscore, unless a backslash precedes that character. It also ends at the
+//              quotation marks and spaces of Unicode (analysis/splitter.h). Words are *folded*,
 //              which means that they are in lower case. Bytes that are not UTF-8 stay as they are.
 // Threads      None; pure functions and values.
 #pragma once
@@ -31,8 +32,8 @@ std::string in_upper_case(Bytes text);
 // Removes each backslash that stands before a character which would end a word.
 std::string unescaped(Bytes text);
 
-// Removes the next word from `text`, and stores it folded. Returns false if none is left.
-bool take_word(Bytes& text, std::string& word);
+// Returns the size of the quotation mark or space beyond ASCII with which the text begins, or 0.
+std::size_t size_of_wide_separator(Bytes text);
 
 class StopWords {
  public:

@@ -84,7 +84,8 @@ Result<> coordinate(commands::Call& call) {
   node.env().main_loop().post(
       [&node, words = std::move(words),
        settings = search::Coordinator::Settings{node.settings().limits.search_timeout,
-                                                node.search().account(), permit_of(call)},
+                                                node.search().account(), permit_of(call),
+                                                defaults_of(call)},
        client = ClusterErrand::Client{reply, user_name_of(call), call.db.number()}]() mutable {
         std::make_shared<ClusterErrand>(node, std::move(words), std::move(settings),
                                         std::move(client))

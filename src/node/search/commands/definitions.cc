@@ -1,5 +1,5 @@
-// The commands that define indexes and aliases. All run alone on the node. Whatever the command
-// was, the log gets the entries of the catalog that it has changed.
+// The commands that define indexes, aliases and lists of words. All run alone on the node. Whatever
+// the command was, the log gets the entries of the catalog that it has changed.
 #include "dispatch/handlers.h"
 #include "node/active/active_site.h"
 #include "node/search/commands/handlers.h"
@@ -10,12 +10,23 @@ namespace banyan::node {
 namespace {
 
 // Such a site would pass over the definition, and would not ask for it after its upgrade.
-Result<> check_versions_of_sites(Node& node) {
+Result<> check_versions_of_sites(Node& node, const search::Catalog& entries) {
   if (!node.active_site().is_on()) return {};
+  const bool is_newer = entries.needs_whole_engine();
   for (const auto& [site, protocol] : node.active_site().data().site().protocols())
-    if (protocol < active::kProtocolOfDocuments)
-      return fail(fmt::format("the site {} runs a version without search; upgrade it first", site));
+    if (protocol < (is_newer ? active::kProtocolOfSuggestions : active::kProtocolOfDocuments))
+      return fail(fmt::format("the site {} runs a version without {}; upgrade it first", site,
+                              is_newer ? "this feature of search" : "search"));
   return {};
+}
+
+// Each shard or site would find the index idle by itself, and delete keys that others still use.
+Result<> check_features(Node& node, const search::Catalog& entries) {
+  for (const auto& [name, entry] : entries.entries())
+    if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0 &&
+        !node.search().may_drop_idle_indexes())
+      return fail("TEMPORARY is not supported in a cluster or on an active site");
+  return entries.is_empty() ? Result<>() : check_versions_of_sites(node, entries);
 }
 
 Result<search::Change> plan_for(commands::Call& call, const search::Catalog& catalog) {
@@ -24,7 +35,9 @@ Result<search::Change> plan_for(commands::Call& call, const search::Catalog& cat
     return search::Change{std::move(entries)};
   }
   TRY(search::Change change, search::plan_change(catalog, call.words, call.now()));
-  if (!change.entries.is_empty()) TRY_DO(check_versions_of_sites(node_of(call)));
+  TRY_DO(check_features(node_of(call), change.entries));
+  for (const auto& [name, entry] : change.entries.entries())
+    if (entry.definition != nullptr) TRY_DO(search::check_libraries(*entry.definition));
   TRY_DO(search::check_change(permit_of(call), catalog, change));
   if (call.db.context().site != nullptr) change.entries.set_replaced(catalog);
   return change;
@@ -40,9 +53,9 @@ void apply(Node& node, commands::Context& context, unsigned database,
 }
 
 // The drop is planned again at the end, because aliases may have been added meanwhile.
-Result<> drop_with_keys(commands::Call& call, const std::string& name) {
-  const auto drop = [&node = node_of(call), database = call.db.number(), name](
-                        commands::Context& context, const search::Slots&) -> Result<std::string> {
+AfterPurge dropping(Node& node, unsigned database, const std::string& name) {
+  return [&node, database, name](commands::Context& context,
+                                 const search::Slots&) -> Result<std::string> {
     const search::Catalog& catalog = node.search().catalog_of(database);
     TRY(search::Change change,
         search::plan_change(catalog, std::array<Bytes, 2>{"FT.DROPINDEX", name}, context.now));
@@ -50,7 +63,6 @@ Result<> drop_with_keys(commands::Call& call, const std::string& name) {
     apply(node, context, database, change.entries, {.now = context.now});
     return "OK";
   };
-  return purge_index(call, name, std::nullopt, drop);
 }
 
 }  // namespace
@@ -61,8 +73,10 @@ Result<> change_definitions(commands::Call& call) {
   Node& node = node_of(call);
   TRY(const search::Change change, plan_for(call, node.search().catalog_of(call.db.number())));
   TRY_DO(check_paths(change.entries));
-  if (change.purged) return drop_with_keys(call, *change.purged);
-  call.reply.ok();
+  if (change.purged)
+    return purge_index(call, *change.purged, std::nullopt,
+                       dropping(node, call.db.number(), *change.purged));
+  change.count ? call.reply.integer(*change.count) : call.reply.ok();
   if (change.entries.is_empty()) return {};
   search::Indexes::Merging how{.is_loading = node.policy().loading, .now = call.now()};
   if (is_merge && call.words.size() > 3)
@@ -74,11 +88,16 @@ Result<> change_definitions(commands::Call& call) {
   return {};
 }
 
+void drop_idle_index(Node& node, unsigned database, const std::string& name) {
+  purge_unasked(node, database, name, dropping(node, database, name));
+}
+
 Result<> purge_part(commands::Call& call) {
   TRY(const search::Scope wanted, search::Scope::decode(call.arg(1)));
   Node& node = node_of(call);
-  const search::Catalog catalog = node.search().catalog_of(call.db.number()).about(call.arg(2));
-  const auto part = [encoded = catalog.encode()](commands::Context&, const search::Slots& slots) {
+  const search::Catalog& catalog = node.search().catalog_of(call.db.number());
+  const auto part = [encoded = catalog.encode_about(call.arg(2))](commands::Context&,
+                                                                  const search::Slots& slots) {
     return search::Part{slots, encoded}.encode();
   };
   if (const search::Catalog::Named* const index = catalog.find_index(call.arg(2))) {

@@ -9,7 +9,7 @@
 
 namespace banyan::node {
 
-// FT.SEARCH, FT.AGGREGATE, FT.INFO and FT._PART (queries.cc).
+// The commands that read an index (queries.cc).
 Result<> run_query(commands::Call& call);
 Result<> run_index_info(commands::Call& call);
 Result<> run_query_part(commands::Call& call);
@@ -17,6 +17,18 @@ Result<> run_query_part(commands::Call& call);
 // FT.CREATE and the other changes of definitions, FT._PURGE (definitions.cc).
 Result<> change_definitions(commands::Call& call);
 Result<> purge_part(commands::Call& call);
+// Deletes a temporary index and its keys, in the background. On the main worker.
+void drop_idle_index(Node& node, unsigned database, const std::string& name);
+
+// FT.ADD and its like (documents.cc).
+Result<> add_document(commands::Call& call);
+Result<> delete_document(commands::Call& call);
+Result<> get_documents(commands::Call& call);
+
+// FT.CONFIG, and the settings that a query obeys (settings.cc).
+Result<> get_search_settings(commands::Call& call);
+Result<> set_search_setting(commands::Call& call);
+search::Defaults defaults_of(commands::Call& call);
 
 // Returns whether the command concerns other shards too, and must go through coordinate().
 bool needs_coordinator(commands::Call& call);

@@ -4,6 +4,7 @@
 #include "dispatch/handlers.h"
 #include "node/clients/deferred.h"
 #include "node/clients/slices.h"
+#include "node/families.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/search_driver.h"
 
@@ -12,11 +13,12 @@ namespace {
 
 class Purge : public std::enable_shared_from_this<Purge> {
  public:
-  Purge(commands::Call& call, Bytes name, std::optional<search::Scope> scope, AfterPurge after)
-      : node_(node_of(call)),
-        loop_(dispatch::dispatcher_of(call).host().host_loop()),
-        spec_(call.spec),
-        database_(call.db.number()),
+  Purge(Node& node, Loop& loop, const commands::CommandSpec& spec, unsigned database, Bytes name,
+        std::optional<search::Scope> scope, AfterPurge after)
+      : node_(node),
+        loop_(loop),
+        spec_(spec),
+        database_(database),
         name_(name),
         definition_(node_.search().catalog_of(database_).find(name)->definition),
         scope_(scope.value_or(search::Scope{search::kClusterSlots, 0, ~search::Slots()})),
@@ -39,14 +41,15 @@ class Purge : public std::enable_shared_from_this<Purge> {
   }
 
   // Other workers get as much time between two slices as a slice takes.
-  void go_on_later(const DeferredReply& client, Duration pause) {
+  void go_on_later(const std::optional<DeferredReply>& client, Duration pause) {
     (void)loop_.call_after(pause, [self = shared_from_this(), client] { self->go_on(client); });
   }
 
  private:
-  void go_on(const DeferredReply& client) {
-    const Worker::Inside inside(*client.worker);
-    dispatch::Dispatcher& dispatcher = client.worker->dispatcher();
+  void go_on(const std::optional<DeferredReply>& client) {
+    Worker& worker = client ? *client->worker : node_.main_worker();
+    const Worker::Inside inside(worker);
+    dispatch::Dispatcher& dispatcher = worker.dispatcher();
     bool waits = false, has_ended = false;
     dispatcher.change_alone([&] {
       const dispatch::Policy& policy = node_.policy();
@@ -64,8 +67,9 @@ class Purge : public std::enable_shared_from_this<Purge> {
     });
     if (!has_ended)
       return go_on_later(client, waits ? 10ms : node_.keyspace().is_threaded() ? 1ms : 0ms);
-    if (is_there(client)) client.worker->find(client.id)->session().shows_data = true;
-    answer_here(client, [&](resp::ReplyWriter& reply) {
+    if (!client) return;
+    if (is_there(*client)) worker.find(client->id)->session().shows_data = true;
+    answer_here(*client, [&](resp::ReplyWriter& reply) {
       if (const Result<> written = write(reply); !written) reply.error(written.error());
     });
   }
@@ -126,7 +130,9 @@ class Purge : public std::enable_shared_from_this<Purge> {
 
 Result<> purge_index(commands::Call& call, Bytes name, std::optional<search::Scope> scope,
                      AfterPurge after) {
-  const auto purge = std::make_shared<Purge>(call, name, std::move(scope), std::move(after));
+  const auto purge = std::make_shared<Purge>(
+      node_of(call), dispatch::dispatcher_of(call).host().host_loop(), call.spec, call.db.number(),
+      name, std::move(scope), std::move(after));
   while (!purge->run_slice(call.db.context())) {
     if (call.session.kind != commands::SessionKind::normal || must_not_wait(call)) continue;
     TRY(const DeferredReply client, defer_reply(call));
@@ -134,6 +140,14 @@ Result<> purge_index(commands::Call& call, Bytes name, std::optional<search::Sco
     return {};
   }
   return purge->write(call.reply);
+}
+
+void purge_unasked(Node& node, unsigned database, Bytes name, AfterPurge after) {
+  const commands::CommandSpec& spec =
+      *std::ranges::find(search_commands(), "ft.dropindex", &commands::CommandSpec::name);
+  std::make_shared<Purge>(node, node.main_worker().loop(), spec, database, name, std::nullopt,
+                          std::move(after))
+      ->go_on_later(std::nullopt, 0ms);
 }
 
 }  // namespace banyan::node

@@ -21,5 +21,7 @@ using AfterPurge =
 // Deletes nothing if a key has another home site. With a scope, the reply is a bulk string.
 Result<> purge_index(commands::Call& call, Bytes name, std::optional<search::Scope> scope,
                      AfterPurge after);
+// The same without a client. On the main worker.
+void purge_unasked(Node& node, unsigned database, Bytes name, AfterPurge after);
 
 }  // namespace banyan::node

@@ -1,8 +1,9 @@
-// FT.SEARCH, FT.AGGREGATE and FT.INFO on the keys of this node, for a client or for a coordinator.
+// Queries and FT.INFO on the keys of this node, for a client or for a coordinator.
 #include "dispatch/handlers.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/search_driver.h"
 #include "search/matching/execution.h"
+#include "search/requests/parse_request.h"
 #include "search/requests/replies.h"
 
 namespace banyan::node {
@@ -16,7 +17,7 @@ search::Scope whole_scope(Node& node) {
 
 class LocalQuery final : public commands::LongCommand {
  public:
-  // `words` are those of FT.SEARCH or FT.AGGREGATE. With a scope, the reply is a search::Part.
+  // `words` are those of the query. With a scope, the reply is a search::Part.
   LocalQuery(commands::Call& call, std::span<const Bytes> words,
              const std::optional<search::Scope>& scope)
       : node_(node_of(call)),
@@ -29,7 +30,9 @@ class LocalQuery final : public commands::LongCommand {
         began_(loop_.precise_now()),
         account_(node_.search().account()),
         execution_(std::make_unique<search::Execution>(
-            words, search::Execution::Settings{is_part_, account_, permit_of(call)})) {
+            words, search::Execution::Settings{is_part_, account_, permit_of(call),
+                                               search::kWorkOfSlice, defaults_of(call),
+                                               [&loop = loop_] { return loop.precise_now(); }})) {
     ++node_.search().queries.running;
   }
 
@@ -40,7 +43,7 @@ class LocalQuery final : public commands::LongCommand {
     if (node_.policy().loading) return error_ = Errc::loading, true;
     if (needs_keys() && wanted_.slot_count != 0) scope_ = answerable(node_, wanted_, loop_.now());
     if (needs_keys() && is_part_)
-      catalog_ = node_.search().catalog_of(database_).about(index_).encode();
+      catalog_ = node_.search().catalog_of(database_).encode_about(index_);
     const Result<bool> is_done =
         execution_->advance(node_.search().indexes_of(database_), scope_, now);
     if (!is_done) error_ = is_done.error();
@@ -79,6 +82,8 @@ class LocalQuery final : public commands::LongCommand {
         search::Part{error_ ? scope_.slots : execution_->slots(), catalog_,
                      error_ ? error_->reply_line() : "", found.total, execution_->is_partial()}
             .encode();
+    for (const search::tree::Tree& profile : found.profiles)
+      search::pack_row(part, search::Row{search::Value::of_tree(profile)});
     found.rows.move_to(part);
     reply.bulk(part);
     return {};
@@ -88,8 +93,11 @@ class LocalQuery final : public commands::LongCommand {
     if (error_) return std::unexpected(*error_);
     if (execution_->slots() != wanted_.slots)
       return fail(Errc::custom, "TRYAGAIN This node does not serve all slots at the moment");
-    return node_.search().cursors().answer(reply, execution_->request(), execution_->take(),
-                                           account_, user_, loop_.now());
+    search::Found found = execution_->take();
+    found.milliseconds =
+        std::chrono::duration<double, std::milli>(loop_.precise_now() - began_).count();
+    return node_.search().cursors().answer(reply, execution_->request(), std::move(found), account_,
+                                           user_, loop_.now());
   }
 
   Node& node_;
@@ -134,13 +142,13 @@ Result<> run_index_info(commands::Call& call) {
 
 Result<> run_query_part(commands::Call& call) {
   TRY(const search::Scope scope, search::Scope::decode(call.arg(1)));
-  if (call.is(2, "FT.SEARCH") || call.is(2, "FT.AGGREGATE"))
+  if (search::is_request(call.arg(2)))
     return call.run_in_slices(std::make_shared<LocalQuery>(call, call.words.subspan(2), scope));
   if (!call.is(2, "FT.INFO")) return fail(Errc::syntax);
   Node& node = node_of(call);
   const Instant now = dispatch::dispatcher_of(call).host().host_loop().now();
   search::Part part{answerable(node, scope, now).slots,
-                    node.search().catalog_of(call.db.number()).about(call.arg(3)).encode()};
+                    node.search().catalog_of(call.db.number()).encode_about(call.arg(3))};
   const Result<search::Figures> figures = figures_of(call, call.arg(3));
   figures ? search::pack_row(part.rows, figures->as_row())
           : void(part.error = figures.error().reply_line());

@@ -50,6 +50,9 @@ std::vector<search::Words> plan_commands(const TargetCheck::SavedIndexes& saved,
         aliases.push_back({"FT.ALIASUPDATE", alias, name});
   }
   commands.insert(commands.end(), aliases.begin(), aliases.end());
+  for (search::Words& words : saved.catalog.word_lists().as_commands(false))
+    if (words[0] == "FT.DICTADD" || replaces || !saved.existing.contains(words[1]))
+      commands.push_back(std::move(words));
   return commands;
 }
 

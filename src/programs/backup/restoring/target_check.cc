@@ -114,7 +114,8 @@ Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, Unix
   TRY_DO(check_type(entry));
   keys_.push_back({database, std::string(entry.key())});
   facts_.push_back({entry.type(), memory_need_of(entry)});
-  if (entry.type() == values::Type::document || entry.type() == values::Type::vector_set)
+  if (entry.type() == values::Type::document || entry.type() == values::Type::vector_set ||
+      entry.type() == values::Type::suggestions)
     TRY_DO(check_whole_size(keys_.back(), entry));
   return keys_.size() < kBatchKeys ? Result<>() : check_batch();
 }

@@ -39,6 +39,7 @@ OpaqueType opaque_type(Bytes name) {
                                    {"MBbloom--", "BF.INFO", "Number of items inserted"},
                                    {"MBbloomCF", "CF.INFO", "Number of items inserted"},
                                    {"CMSk-TYPE", "CMS.INFO"},
+                                   {"trietype0", "FT.SUGLEN"},
                                    {kTopKType, "TOPK.INFO"}};
   for (const OpaqueType& type : kTypes)
     if (type.name == name) return type;

@@ -1,4 +1,4 @@
-// Filters and JSON documents. Such a value is one cell, and is repaired with its DUMP.
+// Filters, suggestions and JSON documents. Such a value is one cell, and is repaired with its DUMP.
 #include "commands/keys/dump_codec.h"
 #include "data/values/opaque_body.h"
 #include "protocols/active/commuting.h"
@@ -49,7 +49,9 @@ constexpr Rule kFilterCommands[] = {
     {"cf.add cf.addnx cf.del cf.insert cf.insertnx cf.loadchunk", nullptr, Action::change},
     {"cf.reserve cms.incrby cms.initbydim cms.initbyprob", nullptr, Action::change},
     {"cf.compact", nullptr, Action::change, 2},
-    {"cms.merge", write_whole}};
+    {"cms.merge", write_whole},
+    {"ft.sugadd", nullptr, Action::change, 4},
+    {"ft.sugdel", if_changed<log_emptying>, Action::change, 3}};
 
 // NX stays in the log of a new document, so that a replay spares one that this site had lost.
 Result<> set_document(Call& call, const Rules&) {

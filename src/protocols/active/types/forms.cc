@@ -29,7 +29,8 @@ constexpr Rule kKeyCommands[] = {
     {"cluster|flushslot flushall flushdb migrate"},
     {"function|delete function|flush function|load function|restore"},
     {"ft._merge ft._purge ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.drop"},
-    {"ft.dropindex"},
+    {"ft.dictadd ft.dictdel ft.dropindex ft.synupdate"},
+    {"ft.add ft.del ft.safeadd", write_whole},
     {"swapdb", write_at_home},                     // has no key, and is therefore refused
     {"cluster folded himport publish spublish"}};  // must not count as writes without a rule
 

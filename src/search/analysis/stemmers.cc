@@ -1,4 +1,4 @@
-#include "search/index/stemmers.h"
+#include "search/analysis/stemmers.h"
 
 #include <libstemmer.h>
 
