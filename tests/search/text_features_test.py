@@ -6,15 +6,14 @@ from backup.ledger import url
 from lib.backup import Destination
 from lib.cluster import ClusterClient, make_cluster
 from lib.nodes import Node, Nodes, server_path
-from lib.proxy import start_proxy
+from lib.proxy import start_proxy, url_of
 from lib.relay import Relay
 from lib.sites import Sites
 from lib.wait import wait_until
 from relay.copies import wait_passed
 from relay.shards_test import PATIENT
+from search.definitions_test import operands
 from storage.rdb_file_test import module, stopped, write_file
-
-from .definitions_test import operands
 
 SCHEMA = ("FT.CREATE", "cars", "PREFIX", 1, "car:", "SCHEMA", "t", "TEXT", "g", "TAG", "v",
           "VECTOR", "FLAT", 6, "TYPE", "UINT8", "DIM", 1, "DISTANCE_METRIC", "L2")
@@ -31,7 +30,7 @@ def stock(door) -> None:
     door.call("FT.DICTDEL", "brands", "saab")
     for number in range(10):
         door.call("HSET", f"car:{number}", "t", "car " * (number + 1), "g", f"g{number % 2}",
-                  "v", "abcdefAhjz"[number])
+                  "v", "abcdxfAhkz"[number])
     door.call("FT.SUGADD", "typed", "Volvo", 2, "PAYLOAD", "se")
 
 
@@ -43,8 +42,7 @@ def check(door: Node) -> None:
     assert door.call("FT.PROFILE", "cars", "SEARCH", "QUERY", "car", "LIMIT", 0, 0)[0] == [10]
     assert door.call("FT.SUGGET", "typed", "vol", "WITHPAYLOADS") == [b"Volvo", b"se"]
     rows = door.call(*HYBRID)[3]  # the text ranks 9, 8 and 7, and the vector 7, and then 5 and 8
-    assert [row[1] for row in rows[:2]] == [b"car:7", b"car:9"]
-    assert sorted(row[1] for row in rows[2:]) == [b"car:5", b"car:8"]
+    assert [row[1] for row in rows] == [b"car:7", b"car:9", b"car:8", b"car:5"]
 
 
 def test_everything_is_in_files_on_replicas_and_in_copies(nodes: Nodes):
@@ -67,9 +65,9 @@ def test_everything_is_in_files_on_replicas_and_in_copies(nodes: Nodes):
 def test_shards_answer_like_one_server(nodes: Nodes):
     primaries, _ = make_cluster(nodes, 3, 0, **PATIENT)
     ring = [nodes.banyan() for _ in range(2)]
-    for address in (f"redis+cluster://{primaries[0].address}",
-                    "redis+ring://" + ",".join(each.address for each in ring)):
-        proxy = start_proxy(nodes, address)
+    for words in ([f"redis+cluster://{primaries[0].address}"],
+                  [*map(url_of, ring), "--ring", "rendezvous"]):
+        proxy = start_proxy(nodes, *words)
         stock(proxy)
         check(proxy)
         assert "TEMPORARY" in proxy.error_of("FT.CREATE", "t", "TEMPORARY", 1, "SCHEMA", "a", "TAG")

@@ -89,12 +89,14 @@ void write_listing(resp::ReplyWriter& reply, const Request& request, Found found
 
 bool lists_catalog(Bytes command) {
   return std::ranges::any_of(
-      std::array<Bytes, 4>{"FT._LIST", "FT.ALIASLIST", "FT.SYNDUMP", "FT.DICTDUMP"},
+      std::array<Bytes, 5>{"FT._LIST", "FT.SYNADD", "FT.ALIASLIST", "FT.SYNDUMP", "FT.DICTDUMP"},
       [command](Bytes name) { return equals_ignoring_case(name, command); });
 }
 
 Result<> write_from_catalog(resp::ReplyWriter& reply, const Catalog& catalog,
                             std::span<const Bytes> words) {
+  if (equals_ignoring_case(words[0], "FT.SYNADD"))
+    return fail_as_redis("No longer supported, use FT.SYNUPDATE");
   std::vector<Bytes> names;
   if (equals_ignoring_case(words[0], "FT.SYNDUMP")) {
     const Catalog::Named* const index = catalog.find_index(words[1]);

@@ -19,10 +19,6 @@ Result<> list_from_catalog(Call& call) {
   return search::write_from_catalog(call.reply, catalog, call.words);
 }
 
-Result<> refuse_old_synonyms(Call&) {
-  return search::fail_as_redis("No longer supported, use FT.SYNUPDATE");
-}
-
 // Version 0.4.0 refuses the argument, so a coordinator changes nothing that it could not merge.
 Result<> read_catalog(Call& call) {
   if (call.size() > 2 || (call.size() == 2 && call.arg(1) != "2")) return fail(Errc::syntax);
@@ -354,7 +350,7 @@ constexpr CommandSpec kTable[] = {
                .flags = Flag::readonly,
                .deprecated_since = "8.0.0",
                .replaced_by = "`FT.SYNUPDATE`",
-               .run = refuse_old_synonyms}),
+               .run = list_from_catalog}),
     of_search({.name = "ft.syndump",
                .summary = "Returns the words that have synonyms, each with its groups.",
                .complexity = "O(N) in the synonyms.",
