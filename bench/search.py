@@ -129,7 +129,7 @@ def compare_text(servers: list[Server]) -> None:
 
 
 def compare_features(servers: list[Server]) -> None:
-    entries = read_entries()
+    entries = [text.lstrip("-") for text in read_entries()]  # or run() would see an error
     for server in servers:
         run(server, [("FT.CREATE", "i", "SCHEMA", "t", "TEXT")], 1)
         run(server, [("FT.ADD", "i", f"d:{n}", 1, "FIELDS", "t", text)
@@ -141,10 +141,10 @@ def compare_features(servers: list[Server]) -> None:
             show(f"{kind}, {' '.join(options)}, µs",
                  [[run(server, commands, 1) for server in servers] for _ in range(ROUNDS)])
     counts = collections.Counter(re.findall(r"[a-z]+", " ".join(entries).lower()))
-    before = [figure_of(server, "used_memory") for server in servers]
+    before = [figure_of(server, "used_memory_rss") for server in servers]
     additions = [("FT.SUGADD", "s", word, count) for word, count in counts.items()]
     show("FT.SUGADD, µs", [[run(server, additions, 100) for server in servers]])
-    show(f"{len(counts)} suggestions, MB", [[(figure_of(server, "used_memory") - used) / 1e6
+    show(f"{len(counts)} suggestions, MB", [[(figure_of(server, "used_memory_rss") - used) / 1e6
                                              for server, used in zip(servers, before)]])
     for length, extra in ((1, []), (2, []), (4, []), (4, ["FUZZY"])):
         commands = [("FT.SUGGET", "s", word[:length], *extra) for word in queries["a word"] * 20]

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "base/bytes.h"
+#include "base/number.h"
 
 namespace banyan::users {
 
@@ -45,6 +46,10 @@ inline constexpr Equivalent kEquivalents[] = {
     {"ft._purge", "unlink"},
     {"ft._purge", "flushdb"},
     {"ft._purge", "flushall"},
+    {"ft.create", "del"},
+    {"ft.create", "unlink"},
+    {"ft.create", "flushdb"},
+    {"ft.create", "flushall"},
     {"ft.add", "hset"},
     {"ft.add", "del"},
     {"ft.safeadd", "hset"},
@@ -68,8 +73,12 @@ inline constexpr Equivalent kEquivalents[] = {
 };
 
 // Some of the newer commands delete keys only with certain arguments, and are no equivalent
-// without them. This looks at the first three words.
+// without them.
 inline bool spares_keys(Bytes command, std::span<const Bytes> words) {
+  for (std::size_t i = 2; command == "ft.create"; ++i) {
+    if (i + 1 >= words.size()) return true;
+    if (equals_ignoring_case(words[i], "TEMPORARY") && parse_unsigned(words[i + 1])) return false;
+  }
   const Bytes option = words.size() > 2 ? words[2] : Bytes();
   if (command == "ft.dropindex") return !equals_ignoring_case(option, "DD");
   return command == "ft.drop" && (equals_ignoring_case(option, "KEEPDOCS") ||

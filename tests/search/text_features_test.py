@@ -40,6 +40,8 @@ def check(door: Node) -> None:
     assert door.call("FT.TAGVALS", "cars", "g") == [b"g0", b"g1"]
     assert door.call("FT.SPELLCHECK", "cars", "cat")[0][2][0][1] == b"car"
     assert door.call("FT.PROFILE", "cars", "SEARCH", "QUERY", "car", "LIMIT", 0, 0)[0] == [10]
+    assert len(door.call("FT.AGGREGATE", "cars", "*", "GROUPBY", 0, "REDUCE", "COLLECT", 4,
+                         "FIELDS", 1, "@g", "DISTINCT")[1][1]) == 2
     assert door.call("FT.SUGGET", "typed", "vol", "WITHPAYLOADS") == [b"Volvo", b"se"]
     rows = door.call(*HYBRID)[3]  # the text ranks 9, 8 and 7, and the vector 7, and then 5 and 8
     assert [row[1] for row in rows] == [b"car:7", b"car:9", b"car:8", b"car:5"]
@@ -146,6 +148,34 @@ def test_an_idle_temporary_index_takes_its_keys_with_it(nodes: Nodes):
                         [("HSET", key, "t", "word") for key in ("short:1", "long:1")])
     wait_until(lambda: replica.call("FT._LIST") == [b"long"] and replica.call("KEYS", "*") == [
         b"long:1"], "the first index and its key are gone", 30)
+
+
+def test_the_new_commands_open_no_way_around_older_rules(nodes: Nodes):
+    node = nodes.banyan()
+    temporary = ("FT.CREATE", "t", "TEMPORARY", 9, "SCHEMA", "a", "TAG")
+    for rules, words in (("%R~* +@all", temporary), ("~* +@all -del", temporary),
+                         ("~* +ft.create", temporary),
+                         ("~* +@search", ("FT.CONFIG", "SET", "TIMEOUT", 1)),
+                         ("~* +@all -hset", ("FT.ADD", "i", "key", 1, "FIELDS", "a", "b"))):
+        node.call("ACL", "SETUSER", "app", "reset", "on", "nopass", *rules.split())
+        with node.client() as client:
+            _, refused, _ = client.pipeline([("AUTH", "app", "any"), words,
+                                             ("FT.CREATE", "i", "SCHEMA", "a", "TAG")])
+        assert str(refused).startswith("NOPERM"), rules
+        assert node.call("FT._LIST") == [b"i"] and node.call("FT.DROPINDEX", "i") == "OK", rules
+
+
+def test_what_is_left_of_a_dictionary_is_in_the_form_of_earlier_releases(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("FT.DICTADD", "d", "a")
+    earlier = node.call("FT._CATALOG")
+    node.call("FT.DICTDEL", "d", "a")
+    later = node.call("FT._CATALOG")
+    assert b"WORD" in earlier and b"WORD" not in later
+    other = nodes.banyan()
+    for catalog in (later, earlier):
+        other.call("FT._MERGE", catalog)
+    assert other.call("FT.DICTDUMP", "d") == []
 
 
 def test_the_server_and_the_check_agree_on_a_snapshot_of_redis(nodes: Nodes):

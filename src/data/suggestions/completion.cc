@@ -20,6 +20,8 @@ class Suggestions::Search {
 
   std::vector<Suggestion> run(const Node& root, std::size_t count) {
     std::vector<Suggestion> best;
+    best.reserve(std::min<std::size_t>(count, root.count));
+    count_ = count;
     const bool is_empty = characters_.empty();
     expand({.node = &root,
             .edits = {.near = {kMany, 0, is_empty ? kMany : Cost{1}},
@@ -40,6 +42,13 @@ class Suggestions::Search {
   }
 
  private:
+  template <class Item>
+  static std::vector<Item> with_room() {
+    std::vector<Item> items;
+    items.reserve(128);
+    return items;
+  }
+
   using Cost = std::uint8_t;
   static constexpr Cost kMany = 2;
   static constexpr float kOwnScore = 0x1p31F;
@@ -69,6 +78,8 @@ class Suggestions::Search {
   };
 
   Edits after(const Edits& old, char32_t next) const {
+    if (old.found == 0) return {{kMany, kMany, kMany}, 0};
+    if (edits_max_ == 0 && characters_[old.depth] != next) return {{kMany, kMany, kMany}};
     Edits now{.near = {kMany, kMany, kMany},
               .found = old.found,
               .depth = static_cast<std::uint8_t>(old.depth + 1)};
@@ -96,7 +107,18 @@ class Suggestions::Search {
     return weighted(best, edits.least(), node.shortest > bytes_ ? node.shortest - bytes_ : 0);
   }
 
+  // The best `count_` scores of the entries so far decide what is not worth queueing.
+  void push(const Candidate& candidate) {
+    if (candidate.score < floor_) return;
+    queue_.push(candidate);
+    if (candidate.node != nullptr) return;
+    scores_.push(candidate.score);
+    if (scores_.size() > count_) scores_.pop();
+    if (scores_.size() == count_) floor_ = scores_.top();
+  }
+
   void offer(const Entry& entry, Edits edits, std::uint64_t rank) {
+    if (std::max(entry.score, 0.0F) < floor_ && entry.characters != characters_.size()) return;
     if (edits.least() < edits.found) {
       Bytes rest = entry.text;
       for (std::size_t i = 0; i < edits.depth; ++i) take_folded(rest);
@@ -107,12 +129,12 @@ class Suggestions::Search {
     const bool is_prefix =
         edits.found == 0 && entry.characters == characters_.size() && is_in_lower_case(entry.text);
     const std::size_t length = entry.characters;
-    queue_.push({weighted(is_prefix ? kOwnScore : entry.score, edits.found,
-                          std::max(length, bytes_) - std::min(length, bytes_)),
-                 rank,
-                 nullptr,
-                 {},
-                 entry.packed});
+    push({weighted(is_prefix ? kOwnScore : entry.score, edits.found,
+                   std::max(length, bytes_) - std::min(length, bytes_)),
+          rank,
+          nullptr,
+          {},
+          entry.packed});
   }
 
   // Requires: the text has the characters of the prefix.
@@ -134,7 +156,7 @@ class Suggestions::Search {
     if (parent.node->fork == nullptr) return;
     for (const Node& child : parent.node->fork->children) {
       if (const Edits edits = after(parent.edits, child.label); edits.least() <= edits_max_)
-        queue_.push({bound_of(child, edits), rank, &child, edits});
+        push({bound_of(child, edits), rank, &child, edits});
       rank += child.count;
     }
   }
@@ -142,7 +164,10 @@ class Suggestions::Search {
   const std::u32string characters_;
   const std::size_t bytes_;
   const Cost edits_max_;
-  std::priority_queue<Candidate> queue_;
+  std::size_t count_ = 0;
+  float floor_ = -INFINITY;
+  std::priority_queue<Candidate> queue_{{}, with_room<Candidate>()};
+  std::priority_queue<float, std::vector<float>, std::greater<>> scores_{{}, with_room<float>()};
 };
 
 std::vector<Suggestion> Suggestions::complete(Bytes prefix, bool is_fuzzy,

@@ -32,7 +32,10 @@ Result<> check_change(const Permit& permit, const Catalog& catalog, const Change
     for (const Catalog::Named* const index :
          {catalog.find_index(name), change.entries.find_index(name),
           entry.target ? catalog.find_index(*entry.target) : nullptr})
-      if (index != nullptr) TRY_DO(permit(*index->second.definition, change.purged == name));
+      if (index != nullptr)
+        TRY_DO(permit(*index->second.definition,
+                      change.purged == name || (entry.definition != nullptr &&
+                                                entry.definition->idle_seconds_max != 0)));
   const WordLists::Items& items = change.entries.word_lists().items();
   for (auto each = items.lower_bound({true}); each != items.end();
        each = items.lower_bound({true, each->first.list + '\0'}))

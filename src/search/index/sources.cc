@@ -66,7 +66,8 @@ Value load_everything(const Load& how, const store::Entry& entry, UnixMs now) {
   values::HashView(entry.body()).for_each([&](const values::HashField& field) {
     const Bytes name = field.member;
     if (has_expired(field, now) || (!how.path.empty() && name == how.path)) return;
-    if (name.starts_with("__") && (name == kScoreField || name == kLanguageField)) return;
+    if (name.starts_with("__") && !how.shows_all && (name == kScoreField || name == kLanguageField))
+      return;
     list.add_text(name);
     list.add_text(field.value);
   });

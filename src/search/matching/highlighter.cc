@@ -10,12 +10,34 @@ std::pair<std::size_t, Bytes> order_of_part(const Query* part) {
   return {part->text.size(), part->text};
 }
 
+constexpr std::size_t kComparedStemsMax = 16;
+
+// An English word begins with its stem, apart from at most two letters at the end of that. Other
+// languages also change the beginnings of words.
+Bytes beginning_of_stem(const Query* stem) {
+  return Bytes(stem->text).substr(0, std::max(stem->text.size(), 3UZ) - 2);
+}
+
+// Returns the offset after the last space that ends a word before `at`, but at least `first`.
+std::size_t after_last_space(Bytes text, std::size_t first, std::size_t at) {
+  while (at > first && (text[at - 1] != ' ' || (at > 1 && text[at - 2] == '\\'))) --at;
+  return at;
+}
+
 }  // namespace
 
 Highlighter::Highlighter(const Index& index, const Request& request, const Query& query)
     : index_(index), request_(request) {
   collect(query);
   for (Parts* const parts : {&words_, &stems_}) std::ranges::sort(*parts, {}, order_of_part);
+  const auto is_prefix = [](const Query* pattern) { return pattern->form == Query::Form::prefix; };
+  if (words_.size() + stems_.size() + patterns_.size() > 2 * kComparedStemsMax ||
+      !std::ranges::all_of(patterns_, is_prefix))
+    return;
+  hints_.emplace();
+  for (const Query* const stem : stems_) hints_->add(beginning_of_stem(stem));
+  for (const Parts* const parts : {&words_, &patterns_})
+    for (const Query* const part : *parts) hints_->add(part->text);
 }
 
 void Highlighter::collect(const Query& query) {
@@ -72,24 +94,42 @@ void Highlighter::rewrite(std::string& text, Bytes name, Bytes path, std::int64_
                             : with_tags(text, marks_, *tags);
 }
 
+// Only the words around the hints are looked at. For a summary, so are those that could extend the
+// passage of the last mark.
 void Highlighter::find_marks(Bytes text, const Field& field, bool needs_scores,
                              std::int64_t& work) {
-  constexpr std::size_t kMarksMax =
-      100'000;  // so that the tags cannot multiply the size of a reply
-  std::uint32_t position = 0;
+  constexpr std::size_t kMarksMax = 100'000;  // or the tags could multiply the size of a reply
+  const bool has_hints = hints_ && field.phonetic_matcher.empty() &&
+                         (stems_.empty() || same_bytes(language_, "english"));
+  std::uint32_t position = 0, last_needed = 0;
   work -= std::ssize(text);
-  for (splitter_.begin(text, language_); marks_.size() < kMarksMax && splitter_.next();) {
-    if (index_.definition().stop_words.contains(splitter_.word())) continue;
-    ++position;
-    const auto term = find_term(splitter_.word(), field, work);
-    if (!term) continue;
-    const auto begin = static_cast<std::size_t>(splitter_.written().data() - text.data());
-    Mark& mark = marks_.emplace_back(begin, begin + splitter_.written().size(), position);
-    const Postings* const postings = needs_scores ? term->first->find(term->second) : nullptr;
-    if (postings == nullptr) continue;
-    mark.term = postings;
-    mark.score = tfidf_rarity(index_.documents().live_count(), postings->document_count());
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t hint = has_hints ? hints_->find(text, at) : text.size();
+    splitter_.begin(text.substr(has_hints ? after_last_space(text, at, hint) : 0), language_);
+    for (at = text.size(); marks_.size() < kMarksMax && splitter_.next();) {
+      const auto begin = static_cast<std::size_t>(splitter_.written().data() - text.data());
+      if (begin > hint && position >= last_needed && text[begin - 1] == ' ') {
+        at = begin;
+        break;
+      }
+      if (index_.definition().stop_words.contains(splitter_.word())) continue;
+      if (mark_word(text, field, ++position, needs_scores, work) && needs_scores)
+        last_needed = position + kWordsBetweenMarksMax;
+    }
   }
+}
+
+bool Highlighter::mark_word(Bytes text, const Field& field, std::uint32_t position,
+                            bool needs_scores, std::int64_t& work) {
+  const auto term = find_term(splitter_.word(), field, work);
+  if (!term) return false;
+  const auto begin = static_cast<std::size_t>(splitter_.written().data() - text.data());
+  Mark& mark = marks_.emplace_back(begin, begin + splitter_.written().size(), position);
+  const Postings* const postings = needs_scores ? term->first->find(term->second) : nullptr;
+  if (postings == nullptr) return true;
+  mark.term = postings;
+  mark.score = tfidf_rarity(index_.documents().live_count(), postings->document_count());
+  return true;
 }
 
 std::optional<std::pair<const Dictionary*, Bytes>> Highlighter::find_term(Bytes word,
@@ -123,15 +163,11 @@ std::optional<std::pair<const Dictionary*, Bytes>> Highlighter::find_term(Bytes 
   return std::nullopt;
 }
 
-// An English word begins with its stem, apart from at most two letters at the end of that. Other
-// languages also change the beginnings of words.
 bool Highlighter::may_have_wanted_stem(Bytes word) const {
-  constexpr std::size_t kComparedMax = 16;
-  if (stems_.size() > kComparedMax || !same_bytes(language_, "english")) return !stems_.empty();
-  return std::ranges::any_of(stems_, [word](const Query* stem) {
-    return word[0] == stem->text[0] &&
-           word.starts_with(Bytes(stem->text).substr(0, std::max(stem->text.size(), 3UZ) - 2));
-  });
+  if (stems_.size() > kComparedStemsMax || !same_bytes(language_, "english"))
+    return !stems_.empty();
+  return std::ranges::any_of(
+      stems_, [word](const Query* stem) { return word.starts_with(beginning_of_stem(stem)); });
 }
 
 }  // namespace banyan::search

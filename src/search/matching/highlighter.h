@@ -8,6 +8,7 @@
 
 #include "search/index/index.h"
 #include "search/matching/passages.h"
+#include "search/matching/word_hints.h"
 #include "search/query/query.h"
 
 namespace banyan::search {
@@ -26,6 +27,9 @@ class Highlighter {
   const Marking* find_marking(Bytes name, bool is_summary) const;
   // `name` is that under which the reply shows the text.
   void rewrite(std::string& text, Bytes name, Bytes path, std::int64_t& work);
+  // Marks the present word of the splitter if it is wanted, and returns whether it is.
+  bool mark_word(Bytes text, const Field& field, std::uint32_t position, bool needs_scores,
+                 std::int64_t& work);
   void find_marks(Bytes text, const Field& field, bool needs_scores, std::int64_t& work);
   // Returns the term under which the query has found the word, which is valid until the next call.
   std::optional<std::pair<const Dictionary*, Bytes>> find_term(Bytes word, const Field& field,
@@ -36,6 +40,8 @@ class Highlighter {
   const Request& request_;
   Parts words_, stems_, patterns_;
   std::string language_, sound_;
+  std::optional<WordHints>
+      hints_;  // for English; none if the query has other than beginnings of words
   Splitter splitter_;
   Stemmers stemmers_;
   std::vector<Mark> marks_;

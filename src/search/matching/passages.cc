@@ -6,7 +6,6 @@ namespace banyan::search {
 namespace {
 
 constexpr std::size_t kBytesOfWord = 6;
-constexpr std::uint32_t kWordsBetweenMarksMax = 8;
 
 bool ends_context(char c) {
   return !is_word_byte(c) && c != '\\' && (c == '\t' || static_cast<unsigned char>(c) >= ' ');

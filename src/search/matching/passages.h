@@ -10,6 +10,9 @@
 
 namespace banyan::search {
 
+// Marks that are further apart belong to different passages.
+inline constexpr std::uint32_t kWordsBetweenMarksMax = 8;
+
 struct Mark {
   std::size_t begin, end;
   std::uint32_t position;  // among the words of the text

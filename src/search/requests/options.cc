@@ -117,10 +117,17 @@ Result<> parse_scorer(Request& request, Arguments& arguments) {
   return {};
 }
 
+// A field that the schema names is never left out.
 Load load_of_everything(const Definition* definition) {
-  return {Load::Kind::everything, definition == nullptr || definition->is_json
-                                      ? ""
-                                      : std::string(definition->payload_path())};
+  Load load{Load::Kind::everything};
+  if (definition == nullptr || definition->is_json) return load;
+  const auto has = [&](Bytes path) {
+    return std::ranges::count(definition->fields, path, &Field::path) > 0;
+  };
+  if (!has(kPayloadField) || definition->payload_path() != kPayloadField)
+    load.path = definition->payload_path();
+  load.shows_all = has(kScoreField) || has(kLanguageField);
+  return load;
 }
 
 Load load_of(Bytes name, const Definition* definition) {

@@ -59,7 +59,8 @@ struct Load {
   Kind kind = Kind::field;
   std::string path = {};
   bool is_number = false, is_folded = false;
-  bool is_array = false;  // of all matches of a JSONPath, as from dialect 3 on
+  bool shows_all = false;  // for `everything`: also the score and the language
+  bool is_array = false;   // of all matches of a JSONPath, as from dialect 3 on
   std::size_t slot = 0;
   std::size_t distance = 0;  // its number in Request::distances
 };

@@ -99,8 +99,8 @@ std::size_t Accumulator::add_ranked(const Reduction& reduction, const Row& row,
   std::unique_ptr<Ranking>& ranking = collected().ranking;
   std::size_t before = 0, seen_bytes = 0;
   if (reduction.is_distinct) {
-    if (!collected_->seen.insert(row.back().text).second) return 0;
-    seen_bytes = 96 + row.back().text.size();
+    if (!collected_->seen.insert(cell(row, reduction.order.size()).text).second) return 0;
+    seen_bytes = 96 + cell(row, reduction.order.size()).text.size();
   }
   if (ranking == nullptr) {
     std::vector<SortKey> keys = reduction.order;
@@ -215,7 +215,8 @@ bool Accumulator::pack_some(const Reduction& reduction, std::string& out, std::i
       Value::of_number(all.lower.empty() ? -numbers.back() : numbers.back()).pack(out);
       numbers.pop_back();
     } else if (!all.seen.empty()) {
-      out += all.seen.extract(all.seen.begin()).value();
+      const auto seen = all.seen.extract(all.seen.begin());
+      if (!is_ranked(reduction)) out += seen.value();  // ranked rows have been packed already
     } else {
       collected_ = nullptr;
       return false;

@@ -68,14 +68,24 @@ std::string packed(std::initializer_list<Bytes> words) {
   return out;
 }
 
+// A deleted word has the form of a dropped name, which version 0.4.0 accepts.
+constexpr Bytes kDeletedWordMark{"\0word", 5};
+
 // Returns false if the entry is not one of the lists.
 bool read_item(Bytes name, const Catalog::Entry& entry, WordLists& lists) {
+  if (entry.packed_words.empty() && name.starts_with(kDeletedWordMark)) {
+    Unpacker parts(name.substr(kDeletedWordMark.size()));
+    const Bytes dictionary = parts.text(), word = parts.text();
+    if (parts.is_good())
+      lists.put({false, std::string(dictionary), std::string(word)}, {entry.version, false});
+    return parts.is_good();
+  }
   Unpacker in(entry.packed_words);
   const Bytes kind = in.text(), word = in.text(), group = in.text();
   const bool is_synonym = kind == "SYNONYM";
-  if (!in.is_good() || (!is_synonym && kind != "WORD" && kind != "NOWORD")) return kind == "DIGEST";
+  if (!in.is_good() || (!is_synonym && kind != "WORD")) return kind == "DIGEST";
   lists.put({is_synonym, std::string(name), std::string(word), std::string(group)},
-            {entry.version, kind != "NOWORD"});
+            {entry.version});
   return true;
 }
 
@@ -106,18 +116,21 @@ std::string Catalog::encode(bool with_replaced) const {
       pack_triple(out, name, entry.replaced->version, entry.replaced->packed_words);
   }
   for (const auto& [item, state] : word_lists_.items())
-    pack_triple(out, item.list, state.version,
-                packed({item.is_synonym    ? "SYNONYM"
-                        : state.is_present ? "WORD"
-                                           : "NOWORD",
-                        item.word, item.group}));
+    if (state.is_present)
+      pack_triple(out, item.list, state.version,
+                  packed({item.is_synonym ? "SYNONYM" : "WORD", item.word, item.group}));
+    else
+      pack_triple(out, std::string(kDeletedWordMark) + packed({item.list, item.word}),
+                  state.version, {});
   return out;
 }
 
 bool Catalog::needs_whole_engine() const {
-  return !word_lists_.items().empty() || std::ranges::any_of(entries_, [](const Named& each) {
-    return each.second.definition != nullptr && each.second.definition->needs_whole_engine();
-  });
+  const auto is_present = [](const auto& each) { return each.second.is_present; };
+  return std::ranges::any_of(word_lists_.items(), is_present) ||
+         std::ranges::any_of(entries_, [](const Named& each) {
+           return each.second.definition != nullptr && each.second.definition->needs_whole_engine();
+         });
 }
 
 Catalog Catalog::without_word_lists() const {

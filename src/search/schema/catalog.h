@@ -13,8 +13,8 @@
 // Layout        resp::kCatalogMark, and then for each entry its name, its version and its words
 //               (base/packing.h). The words are none, ALIAS and a name, or INDEX and the arguments
 //               of FT.CREATE. A second entry with the same name is the one that the first replaced.
-//               The items of word_lists.h follow in the same form, with the words SYNONYM, WORD or
-//               NOWORD, and their texts.
+//               The items of word_lists.h follow in the same form, with the words SYNONYM or WORD
+//               and their texts. A deleted word is written as a dropped name with a special prefix.
 // Threads       None; a value. Definitions are shared and never change.
 #pragma once
 

@@ -115,7 +115,7 @@ constexpr CommandSpec kConfig[] = {
 constexpr CommandSpec kFt_config[] = {
     {.name = "ft.config|get", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{424}},
     {.name = "ft.config|help", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{424}},
-    {.name = "ft.config|set", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {4}, .flags = Flag{17213424040}},
+    {.name = "ft.config|set", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{17213424040}},
 };
 constexpr CommandSpec kFt_cursor[] = {
     {.name = "ft.cursor|del", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {4}, .flags = Flag{2}},

@@ -29,6 +29,21 @@ Result<> check_features(Node& node, const search::Catalog& entries) {
   return entries.is_empty() ? Result<>() : check_versions_of_sites(node, entries);
 }
 
+// To define a temporary index is to delete its keys later.
+Result<> check_right_to_expire(commands::Call& call, const search::Catalog& entries) {
+  for (const auto& [name, entry] : entries.entries()) {
+    if (entry.definition == nullptr || entry.definition->idle_seconds_max == 0 ||
+        !call.session.is_limited())
+      continue;
+    const Bytes words[] = {"FT.DROPINDEX", name, "DD"};
+    if (!call.session.user->may_run(call.registry.look_up_in_stream("ft.dropindex"), words,
+                                    call.db.number(), false))
+      return fail(Errc::custom,
+                  "NOPERM A TEMPORARY index needs the permission for FT.DROPINDEX with DD");
+  }
+  return {};
+}
+
 Result<search::Change> plan_for(commands::Call& call, const search::Catalog& catalog) {
   if (call.session.kind != commands::SessionKind::normal) {
     TRY(search::Catalog entries, search::plan_replayed_change(catalog, call.words));
@@ -38,6 +53,7 @@ Result<search::Change> plan_for(commands::Call& call, const search::Catalog& cat
   TRY_DO(check_features(node_of(call), change.entries));
   for (const auto& [name, entry] : change.entries.entries())
     if (entry.definition != nullptr) TRY_DO(search::check_libraries(*entry.definition));
+  TRY_DO(check_right_to_expire(call, change.entries));
   TRY_DO(search::check_change(permit_of(call), catalog, change));
   if (call.db.context().site != nullptr) change.entries.set_replaced(catalog);
   return change;

@@ -87,15 +87,17 @@ constexpr CommandSpec kConfigSubcommands[] = {
                .flags = kOfSettings,
                .syntax = "[option]",
                .run = get_search_settings}),
-    of_search({.name = "ft.config|set",
-               .summary = "Changes a setting of search.",
-               .complexity = "O(N) in the settings.",
-               .since = "8.0.0",
-               .arity = exactly(4),
-               .flags = kOfSettings | Flag::ends_batch | Flag::main_worker,
-               .syntax = "option value",
-               .tips = "request_policy:all_nodes,response_policy:all_succeeded",
-               .run = set_search_setting}),
+    // It is outside the category @search, which earlier releases gave to applications.
+    {.name = "ft.config|set",
+     .summary = "Changes a setting of search.",
+     .complexity = "O(N) in the settings.",
+     .since = "8.0.0",
+     .group = Group::server,
+     .arity = exactly(4),
+     .flags = kOfSettings | Flag::ends_batch | Flag::main_worker,
+     .syntax = "option value",
+     .tips = "request_policy:all_nodes,response_policy:all_succeeded",
+     .run = set_search_setting},
 };
 
 constexpr CommandSpec kTable[] = {
