@@ -27,7 +27,7 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # A tenth of the compiler's time went into collecting its garbage.
   add_compile_options(--param=ggc-min-expand=100 --param=ggc-min-heapsize=600000)
-  # gcc 12 sees such reads in std::optional and std::expected where there are none, once it optimises; and in
+  # gcc sees such reads in std::optional and std::expected where there are none, once it optimises; and in
   # std::string, writes beyond its end.
   add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow
     -Wno-stringop-overread)

@@ -34,7 +34,7 @@ function(banyan_compile target folder)
   if(NOT folder IN_LIST unwinding_folders)
     banyan_use_headers(${target})
   elseif(TARGET banyan_unwinding_headers)
-    target_precompile_headers(${target} REUSE_FROM banyan_unwinding_headers)
+    banyan_reuse_headers(${target} banyan_unwinding_headers)
   endif()
 endfunction()
 

@@ -10,7 +10,7 @@ set(cold_folders config options http curl protocols/sentinel protocols/migration
   programs/dashboard/store programs/dashboard/alerts programs/banyan programs/banyan/doctor programs/banyan/takeover)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang refuses parsed headers of another level
   set(cold_level -O1)
-  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     list(APPEND cold_level -munroll-only-small-loops -mvzeroupper)  # as with -O2, or gcc would refuse them too
   endif()
 endif()

@@ -14,7 +14,12 @@ install(FILES ${packaging}/vip/banyan-vip@.service DESTINATION /lib/systemd/syst
 # dpkg asks which to keep, and an unattended upgrade stops.
 set(conffiles "/etc/logrotate.d/banyan\n")
 
-# Each release of Debian has another, incompatible version of these, so the package has its own copies.
+# Each release of Debian has another, incompatible version of these, so the package has its own copies. The same
+# holds for the C++ library, because the compiler's is newer than Debian's.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE cxx_library
+  OUTPUT_STRIP_TRAILING_WHITESPACE)
+file(REAL_PATH ${cxx_library} cxx_library)
+install(FILES ${cxx_library} DESTINATION /usr/lib/banyan RENAME libstdc++.so.6 ${system})
 get_target_property(fmt_library fmt::fmt LOCATION)
 foreach(library ${fmt_library} ${BANYAN_yaml-cpp_LIBRARY} ${BANYAN_simdjson_LIBRARY} ${BANYAN_re2_LIBRARY}
     ${BANYAN_utf8proc_LIBRARY} ${BANYAN_hwy_LIBRARY})
@@ -100,8 +105,10 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/library/CMakeLists.txt)
   include(ExternalProject)
   set(library ${PROJECT_BINARY_DIR}/library)
   list(JOIN CMAKE_CXX_COMPILER_LAUNCHER "^" launcher)
+  # Applications link it with the distribution's C++ library, so the distribution's compiler builds it.
+  find_program(BANYAN_SYSTEM_COMPILER g++ HINTS /usr/bin)
   ExternalProject_Add(banyan-library SOURCE_DIR ${PROJECT_SOURCE_DIR}/src/library BINARY_DIR ${library}
-    LIST_SEPARATOR ^ CMAKE_ARGS -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr
+    LIST_SEPARATOR ^ CMAKE_ARGS -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr -DCMAKE_CXX_COMPILER=${BANYAN_SYSTEM_COMPILER}
     -DCMAKE_INSTALL_LIBDIR=lib/${CMAKE_LIBRARY_ARCHITECTURE} -DCMAKE_CXX_COMPILER_LAUNCHER=${launcher}
     INSTALL_COMMAND "" BUILD_ALWAYS ON EXCLUDE_FROM_ALL ON)
   install(CODE "execute_process(COMMAND ${CMAKE_COMMAND} --install ${library} --prefix \${CMAKE_INSTALL_PREFIX}
@@ -128,8 +135,7 @@ set(CPACK_DEBIAN_BANYAN_PACKAGE_NAME banyan)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_BANYAN_PACKAGE_DEPENDS "adduser")
-set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "redis-tools, logrotate")
-set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "libicu72 | libicu74 | libicu76, libgeos-c1v5 | libgeos-c1t64")
+set(CPACK_DEBIAN_BANYAN_PACKAGE_RECOMMENDS "redis-tools, logrotate, libicu72 | libicu74 | libicu76, libgeos-c1v5 | libgeos-c1t64")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_SUGGESTS "librdkafka1, keepalived, nftables, haproxy")
 set(CPACK_DEBIAN_BANYAN_DESCRIPTION "in-memory data store that speaks Redis's protocols
 Banyan is built for high availability. Clients, configuration files, data

@@ -44,6 +44,12 @@ function(banyan_tell_ccache name)
   endif()
 endfunction()
 
+function(banyan_reuse_headers name source)
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${name} REUSE_FROM ${source})
+  endif()
+endfunction()
+
 # Test code runs once for each time it is compiled, so optimising it takes longer than it saves.
 function(banyan_test_options name)
   target_compile_options(${name} PRIVATE -O0 $<$<CONFIG:Release>:-g0> $<$<CONFIG:Release>:-U_FORTIFY_SOURCE>)
@@ -55,17 +61,17 @@ endfunction()
 # banyan_use_headers(target): the target uses the parsed headers, and like them is compiled without exceptions.
 function(banyan_use_headers name)
   target_compile_options(${name} PRIVATE -fno-exceptions)
-  target_precompile_headers(${name} REUSE_FROM banyan_headers)
+  banyan_reuse_headers(${name} banyan_headers)
 endfunction()
 
 # banyan_use_test_headers(target folder): the same for the tests of a folder. They have exceptions if the folder has.
 function(banyan_use_test_headers name folder)
   banyan_test_options(${name})
   if(folder IN_LIST unwinding_folders)
-    target_precompile_headers(${name} REUSE_FROM banyan_unwinding_test_headers)
+    banyan_reuse_headers(${name} banyan_unwinding_test_headers)
   else()
     target_compile_options(${name} PRIVATE -fno-exceptions)
-    target_precompile_headers(${name} REUSE_FROM banyan_test_headers)
+    banyan_reuse_headers(${name} banyan_test_headers)
   endif()
 endfunction()
 

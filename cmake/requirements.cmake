@@ -5,6 +5,15 @@ if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT CMAKE_SYSTEM_PROCESSOR MATCHES 
   message(FATAL_ERROR "Banyan needs 64-bit Linux on x86-64 or ARM, and this is ${CMAKE_SYSTEM_NAME} on "
     "${CMAKE_SYSTEM_PROCESSOR}. docs/start/platforms.md shows how to run it in a container.")
 endif()
+set(needed_GNU 16)
+set(needed_Clang 22)
+if(CMAKE_CROSSCOMPILING)
+  set(needed_GNU 15)  # the newest cross compiler of conda-forge
+endif()
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${needed_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "The programs of Banyan need GCC ${needed_GNU}, Clang ${needed_Clang} or a later version, and "
+    "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. Name another compiler with -DCMAKE_CXX_COMPILER=PROGRAM.")
+endif()
 include(src/base/platform.cmake)
 find_package(Threads REQUIRED)
 find_package(fmt 9 REQUIRED)

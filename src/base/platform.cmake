@@ -1,5 +1,6 @@
-# The compilers that can build the programs and the client library, and `portable_options`, with which the code
-# means the same on all of them. The file is here because the client library is built from src alone.
+# The compilers that can build the client library, and `portable_options`, with which the code means the same on all of them.
+# Applications build the library with their own compilers, so it accepts older ones than the programs do
+# (cmake/requirements.cmake). The file is here because the library is built from src alone.
 set(oldest_GNU 12)
 set(oldest_Clang 16)
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")

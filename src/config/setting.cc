@@ -12,8 +12,6 @@ template <class... Fs>
 struct Overloaded : Fs... {
   using Fs::operator()...;
 };
-template <class... Fs>
-Overloaded(Fs...) -> Overloaded<Fs...>;  // clang 16 does not deduce it
 
 Result<> assign_boolean(const Boolean& kind, Settings& settings, Bytes word) {
   const bool is_yes = equals_ignoring_case(word, "yes");

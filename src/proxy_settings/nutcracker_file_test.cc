@@ -15,7 +15,10 @@ std::string file(Bytes keys, Bytes servers = "   - 10.0.0.1:6379:1\n") {
 Settings parsed(Bytes text) {
   auto settings = read_nutcracker_file(text);
   EXPECT_TRUE(settings) << text << settings.error().describe();
-  return settings ? *std::move(settings) : Settings{.pools = {{}}};
+  if (settings) return *std::move(settings);
+  Settings empty;
+  empty.pools.emplace_back();
+  return empty;
 }
 
 std::string refusal(Bytes text) {

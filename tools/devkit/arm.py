@@ -5,10 +5,10 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from . import packages
+from . import packages, peers
 from .common import BUILD, DevError, run, say
 
-PRESET = "arm"
+PRESET, COMPILER = "arm", "cross-compiler"
 SYSROOT = BUILD / "arm-root"  # cmake/aarch64.cmake names it and the emulator too
 EMULATOR = ["qemu-aarch64", "-cpu", "neoverse-n1", "-L", str(SYSROOT)]
 EMULATED = BUILD / PRESET / "emulated"  # a script for each program, which tests start in its place
@@ -30,7 +30,7 @@ def download(names: list[str], folder: Path) -> list[Path]:
 
 
 def unpack_libraries() -> None:
-    names = [name for name in packages.section("run") if name.endswith("-dev")]
+    names = [name for name in packages.section("run") if name.endswith("-dev")] + ["libc6-dev"]
     listed = SYSROOT / "packages"
     if listed.exists() and listed.read_text().split() == names:
         return
@@ -52,7 +52,11 @@ def unpack_libraries() -> None:
 
 def prepare() -> None:
     packages.install("run", "arm")
+    if not peers.provide(COMPILER):
+        raise DevError(peers.how_to_get(COMPILER))
     unpack_libraries()
+    (SYSROOT / "compiler").unlink(missing_ok=True)
+    (SYSROOT / "compiler").symlink_to(peers.prefix(COMPILER))
     EMULATED.mkdir(parents=True, exist_ok=True)
     for name in ("banyan-server", "banyan-proxy", "banyan-check"):
         command = shlex.join([*EMULATOR, str(BUILD / PRESET / "bin" / name)])

@@ -25,6 +25,7 @@ def configure(preset: str) -> None:
     if (folder / "build.ninja").exists() and made_of.exists() and \
             made_of.read_bytes() == PRESETS.read_bytes():
         return
+    packages.require("g++", "cmake")
     if preset == arm.PRESET:
         arm.prepare()
     if run(["cmake", "--preset", preset, "--fresh"], quiet=True) != 0:

@@ -22,7 +22,7 @@ from . import builds, graph, peers
 from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict
 from .schedule import Job, Schedule
 
-CLANG_TIDY = "clang-tidy-16"
+CLANG_TIDY = "clang-tidy-22"
 MARKS = CACHE / "lint"
 CROSS_COMPILER = "cross-compiler"  # of peers.PACKAGES
 
@@ -83,7 +83,7 @@ def cross_command(file: str, options: tuple[str, ...]) -> list[str]:
     prefix = peers.prefix(CROSS_COMPILER)
     folders = [prefix / "include", "/usr/include", *Path("/usr/include").glob("*-linux-gnu")]
     return [f"{prefix}/bin/aarch64-conda-linux-gnu-g++", "-fsyntax-only", "-w", file,
-            *(each for each in options if not each.startswith(("-W", "-fsanitize", "-D__"))),
+            *(each for each in options if not each.startswith(("-W", "-fsanitize", "-stdlib"))),
             *(f"-idirafter{folder}" for folder in folders)]
 
 

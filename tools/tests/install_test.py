@@ -28,12 +28,12 @@ class InstallTest(unittest.TestCase):
         return done.returncode, (done.stdout + done.stderr).splitlines()
 
     def test_without_root_it_prints_the_command_to_type(self):
-        self.program("dpkg-query", "echo 'installed g++'; echo 'config-files cmake'")
+        self.program("dpkg-query", "echo 'installed g++'; echo 'config-files ninja-build'")
         code, said = self.install("run")
         self.assertEqual((code, len(said)), (1, 2), said)
-        self.assertIn("apt-get install -y --no-install-recommends python3 cmake", said[1])
+        self.assertIn("apt-get install -y --no-install-recommends python3 ninja-build", said[1])
         self.assertNotIn("clang", said[1])
-        self.assertIn("clang-16", self.install("run", "test")[1][1])
+        self.assertIn("clang-22", self.install("run", "test")[1][1])
 
     def test_nothing_is_said_when_everything_is_there(self):
         self.program("dpkg-query", 'shift 3; for name; do echo "installed $name"; done')

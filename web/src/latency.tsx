@@ -68,9 +68,11 @@ function Errors({ errors = [] }: { errors?: string[] }) {
   if (errors.length === 0) return null;
   const rest = errors.length - ERRORS_MAX;
   return (
-    <footer class="errors" role="alert">
-      {errors.slice(0, ERRORS_MAX).map((error) => <div key={error}>{error}</div>)}
-      {rest > 0 && <div>{`and ${text.plural(rest, "more error")}`}</div>}
+    <footer class="errors">
+      <div role="alert">
+        {errors.slice(0, ERRORS_MAX).map((error) => <div key={error}>{error}</div>)}
+        {rest > 0 && <div>{`and ${text.plural(rest, "more error")}`}</div>}
+      </div>
     </footer>
   );
 }

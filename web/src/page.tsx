@@ -53,7 +53,7 @@ function useTab({ summary, lostSince }: Store): void {
 
 interface SearchProps {
   store: Store;
-  input: RefObject<HTMLInputElement>;
+  input: RefObject<HTMLInputElement | null>;
   filter: string;
   setFilter: (filter: string) => void;
 }

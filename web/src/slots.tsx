@@ -335,7 +335,9 @@ export function Slots({ store }: { store: Store }) {
         </header>
         {costs && <GroupLoads store={store} measure={measure} costs={costs} />}
         {!costs && !error && <Loading />}
-        {error && costs && <footer role="status">These figures are incomplete: {error}</footer>}
+        {error && costs && (
+          <footer><span role="status">These figures are incomplete: {error}</span></footer>
+        )}
         {error && !costs && (
           <Empty title="The load of the slots is not known">
             {hasMap(store) && load

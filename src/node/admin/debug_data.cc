@@ -35,7 +35,8 @@ std::size_t saved_bytes(const store::Entry& entry, bool compressed) {
 // For a long list: its nodes.
 std::string list_figures(const store::Entry& entry) {
   if (entry.encoding() != values::Encoding::quicklist) return {};
-  const encodings::Quicklist& list = values::ListView(entry.body()).quicklist();
+  const values::ListView view(entry.body());
+  const encodings::Quicklist& list = view.quicklist();
   std::size_t bytes = 0;
   for (const encodings::ListNode& node : list.nodes()) bytes += node.bytes();
   return fmt::format(

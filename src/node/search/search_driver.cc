@@ -65,19 +65,20 @@ void SearchDriver::free_later(search::Indexes::Gone gone) {
       [] {});
 }
 
-void SearchDriver::tick(std::size_t room_for_queries) {
-  cursors_.close_idle(node_.main_worker().loop().now());
-  links_.close_idle(node_.main_worker().loop().now());
+SearchDriver::IdleIndexes SearchDriver::tick(std::size_t room_for_queries) {
+  const Instant now = node_.main_worker().loop().now();
+  cursors_.close_idle(now);
+  links_.close_idle(now);
   room_for_queries_ = room_for_queries;
-  if (const Instant now = node_.main_worker().loop().now();
-      has_newer_catalogs_ && now >= next_review_)
-    review_catalogs(now);
   // Workers that have found no table in one pass may be needed for the next.
   if (is_scanning_.load()) wake_workers();
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
     if (const search::Indexes* const indexes = indexes_of(database);
-        indexes != nullptr && indexes->must_tend_failures())
-      return node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
+        indexes != nullptr && indexes->must_tend_failures()) {
+      node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
+      break;
+    }
+  return has_newer_catalogs_ && now >= next_review_ ? review_catalogs(now) : IdleIndexes();
 }
 
 bool SearchDriver::may_drop_idle_indexes() const {
@@ -86,7 +87,8 @@ bool SearchDriver::may_drop_idle_indexes() const {
 
 // Finds out whether the catalogs are still newer ones, and lists the temporary indexes that are
 // idle. A replica leaves that to its primary, and counts the time anew when it is promoted.
-void SearchDriver::review_catalogs(Instant now) {
+SearchDriver::IdleIndexes SearchDriver::review_catalogs(Instant now) {
+  IdleIndexes idle;
   next_review_ = now + 250ms;
   const bool drops =
       may_drop_idle_indexes() && !node_.policy().is_replica && !node_.policy().loading;
@@ -104,10 +106,11 @@ void SearchDriver::review_catalogs(Instant now) {
       if (now - last_use < std::chrono::seconds(entry.definition->idle_seconds_max))
         last_uses_[{database, name}] = last_use;
       else
-        idle_.emplace_back(database, name);
+        idle.emplace_back(database, name);
     }
   }
   has_newer_catalogs_ = has_newer;
+  return idle;
 }
 
 void SearchDriver::tend_failures() {

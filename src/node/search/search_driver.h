@@ -65,8 +65,10 @@ class SearchDriver {
   // The time that the workers have spent on scans. Any thread.
   Duration build_time() const { return Duration(build_ticks_.load()); }
 
-  // Ten times a second, on the main worker, with what the budget has left for queries.
-  void tick(std::size_t room_for_queries);
+  // Ten times a second, on the main worker, with what the budget has left for queries. Returns the
+  // temporary indexes that the caller must drop, each with its database.
+  using IdleIndexes = std::vector<std::pair<unsigned, std::string>>;
+  IdleIndexes tick(std::size_t room_for_queries);
   // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
   bool on_turn(Worker& worker) {
     return (has_work_.load() || is_scanning_.load() ||
@@ -78,10 +80,6 @@ class SearchDriver {
   bool has_newer_catalogs() const { return has_newer_catalogs_.load(); }
   // A TEMPORARY index is dropped only where one server sees all of its use.
   bool may_drop_idle_indexes() const;
-  // Returns those that tick() has found idle, each with its database. The caller drops them.
-  std::vector<std::pair<unsigned, std::string>> take_idle_indexes() {
-    return std::exchange(idle_, {});
-  }
 
   // Returns true if an indexed key has changed since any worker last ended a turn.
   bool has_seen_writes() const { return has_work_.load(); }
@@ -106,7 +104,7 @@ class SearchDriver {
   search::Room find_room() const;
   void free_later(search::Indexes::Gone gone);
   void tend_failures();
-  void review_catalogs(Instant now);
+  IdleIndexes review_catalogs(Instant now);
 
   Node& node_;
   const FindUsage find_usage_;
@@ -120,7 +118,6 @@ class SearchDriver {
   std::atomic<Duration::rep> build_ticks_ = 0;
   Instant next_survey_{}, next_review_{};
   std::map<std::pair<unsigned, std::string>, Instant> last_uses_;  // of temporary indexes
-  std::vector<std::pair<unsigned, std::string>> idle_;
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;
   bool is_linking_ = false;

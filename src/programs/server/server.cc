@@ -416,9 +416,7 @@ void Server::tick() {
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
-  search_.tick(eviction_.room_for_queries());
-  for (const auto& [database, name] : search_.take_idle_indexes())
-    node::drop_idle_index(*this, database, name);
+  node::drop_idle_indexes(*this, search_.tick(eviction_.room_for_queries()));
   sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)

@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
+#include <climits>
+
 #include "base/seeds_for_test.h"
 #include "search/matching/shard_for_test.h"
 

@@ -238,8 +238,8 @@ Result<Query> Operands::parse_shape(const Token& name, Relation relation) {
   TRY_DO(expect("]"));
   TRY(const Field* const field, find_field(name, FieldType::shape));
   if (field == nullptr) return Query();
-  if ((shape_bytes_ += text->second.size()) > kQueryBytesMax)
-    return fail("the shapes of a query may have at most 1 MiB");
+  shape_bytes_ += text->second.size();
+  if (shape_bytes_ > kQueryBytesMax) return fail("the shapes of a query may have at most 1 MiB");
   TRY_DO(Shape::parse(text->second, field->is_spherical));
   return Query{.kind = Query::Kind::shape,
                .text = text->second,

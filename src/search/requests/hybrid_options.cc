@@ -1,6 +1,8 @@
 // The clauses of FT.HYBRID. Its errors have the texts of Redis 8.8.
 #include <fmt/core.h>
 
+#include <cmath>
+
 #include "base/number.h"
 #include "search/requests/steps.h"
 #include "search/requests/vector_clauses.h"
@@ -118,8 +120,9 @@ Result<> parse_filter_clause(HybridDraft& draft, Arguments& words) {
                             "parsing vector similarity parameters)");
     if (*option == "BATCH_SIZE") TRY_DO(list.integer(1, kWidthMax));
     has_batch_size |= *option == "BATCH_SIZE";
-    if (*option == "POLICY" && !(nearest.avoids_graph = list.take("ADHOC")) &&
-        !list.take("BATCHES"))
+    if (*option != "POLICY") continue;
+    nearest.avoids_graph = list.take("ADHOC");
+    if (!nearest.avoids_graph && !list.take("BATCHES"))
       return bad_clause("POLICY: Invalid value for argument");
   }
   if (has_batch_size && nearest.avoids_graph)

@@ -31,8 +31,9 @@ void WordLists::count(const Item& synonym, bool adds) {
   std::string both;
   pack_text(both, synonym.group);
   both += synonym.word;
-  if ((digests_[synonym.list] ^= hash_bytes(both, kPublicSecret) >> 1) == 0)
-    digests_.erase(synonym.list);
+  std::uint64_t& digest = digests_[synonym.list];
+  digest ^= hash_bytes(both, kPublicSecret) >> 1;
+  if (digest == 0) digests_.erase(synonym.list);
   const std::array member{synonym.list, synonym.group, synonym.word};
   adds ? void(members_.insert(member)) : void(members_.erase(member));
 }

@@ -318,7 +318,7 @@ constexpr CommandSpec kCommands[] = {
     {.name = "ft.aliaslist", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {2}, .flags = Flag{2}},
     {.name = "ft.aliasupdate", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {3}, .flags = Flag{16777217}},
     {.name = "ft.alter", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-5}, .flags = Flag{16777221}},
-    {.name = "ft.config", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{0}, .subcommands = kFt_config},
+    {.name = "ft.config", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{0}, .subcommands = kFt_config},
     {.name = "ft.create", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-4}, .flags = Flag{16777221}},
     {.name = "ft.cursor", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-2}, .flags = Flag{0}, .subcommands = kFt_cursor},
     {.name = "ft.del", .summary = {}, .complexity = {}, .since = {}, .group = Group{19}, .arity = {-3}, .flags = Flag{1}, .keys = {{{KeyFlag{136}, KeySpec::Begin{1}, 2, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},

@@ -104,8 +104,9 @@ Result<> change_definitions(commands::Call& call) {
   return {};
 }
 
-void drop_idle_index(Node& node, unsigned database, const std::string& name) {
-  purge_unasked(node, database, name, dropping(node, database, name));
+void drop_idle_indexes(Node& node, const SearchDriver::IdleIndexes& idle) {
+  for (const auto& [database, name] : idle)
+    purge_unasked(node, database, name, dropping(node, database, name));
 }
 
 Result<> purge_part(commands::Call& call) {

@@ -17,8 +17,8 @@ Result<> run_query_part(commands::Call& call);
 // FT.CREATE and the other changes of definitions, FT._PURGE (definitions.cc).
 Result<> change_definitions(commands::Call& call);
 Result<> purge_part(commands::Call& call);
-// Deletes a temporary index and its keys, in the background. On the main worker.
-void drop_idle_index(Node& node, unsigned database, const std::string& name);
+// Deletes the idle temporary indexes and their keys, in the background. On the main worker.
+void drop_idle_indexes(Node& node, const std::vector<std::pair<unsigned, std::string>>& idle);
 
 // FT.ADD and its like (documents.cc).
 Result<> add_document(commands::Call& call);

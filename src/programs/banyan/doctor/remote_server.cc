@@ -64,9 +64,9 @@ Fields fields_in(Bytes text) {
   return fields;
 }
 
-const std::string& field(const Fields& fields, const std::string& name) {
+const std::string& field(const Fields& fields, Bytes name) {
   static const std::string none;
-  const auto found = fields.find(name);
+  const auto found = fields.find(std::string(name));
   return found == fields.end() ? none : found->second;
 }
 

@@ -54,7 +54,7 @@ Fields fields_of(const resp::Value& reply);
 // Parses the "name:value" lines of INFO or CLUSTER INFO.
 Fields fields_in(Bytes text);
 // Returns an empty text if the field is missing.
-const std::string& field(const Fields& fields, const std::string& name);
+const std::string& field(const Fields& fields, Bytes name);
 // 0 if it is missing or not a number.
 std::int64_t number(const Fields& fields, const std::string& name);
 
