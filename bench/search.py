@@ -146,9 +146,10 @@ def compare_features(servers: list[Server]) -> None:
     show("FT.SUGADD, µs", [[run(server, additions, 100) for server in servers]])
     show(f"{len(counts)} suggestions, MB", [[(figure_of(server, "used_memory_rss") - used) / 1e6
                                              for server, used in zip(servers, before)]])
-    for length, extra in ((1, []), (2, []), (4, []), (4, ["FUZZY"])):
-        commands = [("FT.SUGGET", "s", word[:length], *extra) for word in queries["a word"] * 20]
-        show(f"FT.SUGGET of {length} letters {' '.join(extra)}, µs",
+    for length, extra in ((1, ""), (2, ""), (4, ""), (4, "FUZZY")):
+        commands = [("FT.SUGGET", "s", word[:length], *extra.split())
+                    for word in queries["a word"] * 20]
+        show(f"FT.SUGGET of {length} letters {extra}, µs",
              [[run(server, commands, 100) for server in servers] for _ in range(ROUNDS)])
 
 
