@@ -267,7 +267,7 @@ TEST(ChecksumFormat, never_changes) {
     all += checksum_of(*large_entry(static_cast<Type>(type), 1000)).substr(0, 8) + " ";
   EXPECT_EQ(all,
             "e86557b8 bfd38aae 54a1dd85 60670e83 7e7fe364 3fee7d72 b62d2471 e8079ad5 d92f693e "
-            "a945268d dff7c5b3 af62e253 ");
+            "a945268d dff7c5b3 af62e253 639ded41 ");
 }
 
 TEST(StringParts, unpack_matches_that_reach_into_earlier_parts) {

@@ -219,9 +219,11 @@ TEST_F(CheckTest, what_no_server_of_ours_loads_is_named) {
   const std::string module = std::string("\x81\x7e\xdf\xe2\x9d\xd7\xb1\xd0\x01", 9);
   write("a.rdb", "REDIS0011\xf5\x05#!lua\xf7" + module + std::string("\x02\x02\x00\xff", 4) +
                      std::string(8, '\0'));
-  EXPECT_TRUE(RdbCheck(console).check(path("a.rdb")).value()) << said;
+  const Result<bool> verdict = RdbCheck(console).check(path("a.rdb"));
+  ASSERT_FALSE(verdict) << said;
+  EXPECT_TRUE(
+      verdict.error().text().contains("The search indexes of the snapshot cannot be loaded"));
   EXPECT_TRUE(has_said("FUNCTION library")) << said;
-  EXPECT_TRUE(has_said("MODULE AUX for: ft_index0")) << said;
 }
 
 TEST_F(CheckTest, texts_in_json_lose_nothing) {

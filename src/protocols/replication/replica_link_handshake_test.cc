@@ -46,14 +46,31 @@ TEST_F(ReplicaLinkTest, sends_the_whole_handshake_in_the_order_of_redis) {
   after(Connected{});
   EXPECT_EQ(commands(), (std::vector<Words>{{"PING"}}));
   after_line("-NOAUTH Authentication required.");
-  EXPECT_EQ(commands(), (std::vector<Words>{
-                            {"AUTH", "u", "p"},
-                            {"REPLCONF", "listening-port", "6380"},
-                            {"REPLCONF", "ip-address", "1.2.3.4"},
-                            {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "history", "capa",
-                             "filters", "capa", "banyan-json", "capa", "banyan-vector-sets", "capa",
-                             "banyan-exact-vectors", "capa", "rdb-14"},
-                            {"REPLCONF", "version", "7.2.5"}}));
+  EXPECT_EQ(commands(), (std::vector<Words>{{"AUTH", "u", "p"},
+                                            {"REPLCONF", "listening-port", "6380"},
+                                            {"REPLCONF", "ip-address", "1.2.3.4"},
+                                            {"REPLCONF",
+                                             "capa",
+                                             "eof",
+                                             "capa",
+                                             "psync2",
+                                             "capa",
+                                             "history",
+                                             "capa",
+                                             "filters",
+                                             "capa",
+                                             "banyan-json",
+                                             "capa",
+                                             "banyan-vector-sets",
+                                             "capa",
+                                             "banyan-suggestions",
+                                             "capa",
+                                             "banyan-exact-vectors",
+                                             "capa",
+                                             "rdb-14",
+                                             "capa",
+                                             "banyan-indexes-2"},
+                                            {"REPLCONF", "version", "7.2.5"}}));
   for (State state : {State::auth_sent, State::port_sent, State::ip_sent, State::capa_sent,
                       State::version_sent}) {
     EXPECT_EQ(link.state(), state);
