@@ -15,11 +15,12 @@ install(FILES ${packaging}/vip/banyan-vip@.service DESTINATION /lib/systemd/syst
 set(conffiles "/etc/logrotate.d/banyan\n")
 
 # Each release of Debian has another, incompatible version of these, so the package has its own copies. The same
-# holds for the C++ library, because the compiler's is newer than Debian's.
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE cxx_library
-  OUTPUT_STRIP_TRAILING_WHITESPACE)
-file(REAL_PATH ${cxx_library} cxx_library)
-install(FILES ${cxx_library} DESTINATION /usr/lib/banyan RENAME libstdc++.so.6 ${system})
+# holds for the compiler's libraries, which are newer than Debian's.
+foreach(name libstdc++.so.6 libgcc_s.so.1)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name} OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
+  file(REAL_PATH ${library} library)
+  install(FILES ${library} DESTINATION /usr/lib/banyan RENAME ${name} ${system})
+endforeach()
 get_target_property(fmt_library fmt::fmt LOCATION)
 foreach(library ${fmt_library} ${BANYAN_yaml-cpp_LIBRARY} ${BANYAN_simdjson_LIBRARY} ${BANYAN_re2_LIBRARY}
     ${BANYAN_utf8proc_LIBRARY} ${BANYAN_hwy_LIBRARY})

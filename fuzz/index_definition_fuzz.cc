@@ -34,7 +34,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       search::unpack_row(in, row);
       for (const search::Value& value : row) (void)value.items();
       for (int kind = 0; kind <= std::to_underlying(search::Reduction::Kind::first); ++kind) {
-        search::Grouping groups({}, {{static_cast<search::Reduction::Kind>(kind)}}, SIZE_MAX);
+        search::Grouping groups({}, {{static_cast<search::Reduction::Kind>(kind)}},
+                                {SIZE_MAX, INT64_MAX});
         std::int64_t work = 0;
         (void)groups.add_partial(row, work);
         for (search::Row out; groups.emit(out, false, work) != search::Emitted::all;) {

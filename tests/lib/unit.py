@@ -110,6 +110,10 @@ def lay_out(unit: Unit, program: str, folder: Path, user: int, group: int) -> No
         os.makedirs(path, exist_ok=True)
         mount(str(fresh), path, None, BIND)
         os.chmod(path, int(unit.one("RuntimeDirectoryMode"), 8) if path == runtime else 0o750)
+    # The package has its copies of the compiler's libraries below /usr/lib.
+    libraries = subprocess.run(["ldd", program], capture_output=True, text=True).stdout
+    compiler_folders = {os.path.dirname(os.path.realpath(path))
+                        for path in re.findall(r"(/\S+/lib(?:stdc\+\+|gcc_s)\.so\S*)", libraries)}
     mount(program, command, None, BIND)
     if unit.is_on("PrivateDevices"):
         mount("tmpfs", "/mnt", "tmpfs", 0, "mode=755")
@@ -125,7 +129,7 @@ def lay_out(unit: Unit, program: str, folder: Path, user: int, group: int) -> No
         mount("tmpfs", path, "tmpfs", 0, "mode=1777")
         writable.append(path)
     mount("proc", "/proc", "proc", 0, f"hidepid={unit.one('ProtectProc') or 'off'}")
-    executable = unit.paths("ExecPaths")
+    executable = [*unit.paths("ExecPaths"), *compiler_folders]
     tuned = ["/proc/sys", "/sys"] if unit.is_on("ProtectKernelTunables") else []
     for path in [*executable, *tuned]:
         mount(path, path, None, BIND | RECURSIVE)

@@ -24,6 +24,8 @@ ATTEMPTS_FOR_WRITES = 1500
 GIVEN_CHANGES = {words[0].decode(): words for words in map(bytes.split, (
     b"ft.create new SCHEMA a TAG", b"ft.alter index SCHEMA ADD b TAG", b"ft.drop index",
     b"ft.dropindex index DD", b"ft.aliasadd new index", b"ft.aliasupdate new index",
+    b"ft.add index new 1 FIELDS a b", b"ft.safeadd index new 1 FIELDS a b", b"ft.del index old",
+    b"ft.dictdel words a", b"ft.sugdel typed a", b"ft.synupdate index group a b",
     b"vrem vectors a", b"vsetattr vectors a {}",
     b"ft.aliasdel alias", b"ft._merge indexes-1:\x05index" + b"\xff" * 8 + b"\x01\x00"))}
 
@@ -41,6 +43,9 @@ class Subject:
         if command.group == "search":
             self.client.call("FT.CREATE", "index", "SCHEMA", "a", "TAG")
             self.client.call("FT.ALIASADD", "alias", "index")
+            self.client.call("FT.DICTADD", "words", "a")
+            self.client.call("FT.SUGADD", "typed", "a", 1)
+            self.client.call("HSET", "old", "a", "b")
         if command.name in ("vrem", "vsetattr"):
             self.client.call("VADD", "vectors", "VALUES", 1, 1, "a")
 
@@ -102,7 +107,8 @@ class Subject:
             guards |= {
                 "a user who only reads keys": lambda words: self.as_user(words, "%R~*", "+@all"),
                 "a user with other keys": lambda words: self.as_user(words, "~other:*", "+@all")}
-        if command.group == "search" and not command.name.startswith("ft.drop"):
+        if command.group == "search" and not command.name.startswith(
+                ("ft.drop", "ft.sug", "ft.add", "ft.safeadd", "ft.del")):
             del guards["a user who only reads keys"]  # it may define indexes of these keys
         if not is_cluster:
             guards["a replica"] = self.as_replica

@@ -6,6 +6,7 @@
 #include "data/persist/stream_commands.h"
 #include "data/persist/value_elements.h"
 #include "data/persist/values.h"
+#include "data/suggestions/recipe.h"
 #include "data/values/opaque_body.h"
 #include "data/values/stream.h"
 

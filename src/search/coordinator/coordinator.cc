@@ -37,6 +37,10 @@ Result<> check_change(const Permit& permit, const Catalog& catalog, const Change
                       change.purged == name || (entry.definition != nullptr &&
                                                 entry.definition->idle_seconds_max != 0)));
   const WordLists::Items& items = change.entries.word_lists().items();
+  // A dictionary counts as an index whose prefix is its name.
+  for (auto each = items.begin(); each != items.end() && !each->first.is_synonym;
+       each = items.lower_bound({false, each->first.list + '\0'}))
+    TRY_DO(permit({.prefixes = {each->first.list}}, false));
   for (auto each = items.lower_bound({true}); each != items.end();
        each = items.lower_bound({true, each->first.list + '\0'}))
     if (const Catalog::Named* const index = catalog.find_index(each->first.list))

@@ -8,6 +8,7 @@
 // Threads       None; a value.
 #pragma once
 
+#include <array>
 #include <map>
 #include <set>
 
