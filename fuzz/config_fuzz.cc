@@ -61,6 +61,14 @@ void check_rewrite(MemoryFiles& files, const Config& config, bool sentinel, bool
   CHECK(has_include || without_blank_end(files.contents["/a.conf"]) == without_blank_end(once));
 }
 
+// The server does not start with such a file, but notices that only when it reads the rules.
+bool defines_a_name_twice(const std::vector<RawLine>& lines) {
+  return std::ranges::any_of(lines, [&](const RawLine& line) {
+    return std::ranges::count(lines, line.words[0],
+                              [](const RawLine& each) { return each.words[0]; }) > 1;
+  });
+}
+
 void run(std::uint8_t choice, Bytes input) {
   const bool sentinel = (choice & 1) != 0;
   MemoryFiles files;
@@ -79,7 +87,9 @@ void run(std::uint8_t choice, Bytes input) {
   }
   auto loaded = load(files, parse_command_line(arguments),
                      []() -> Result<std::string> { return std::string("port 1"); });
-  if (!loaded) return;
+  if (!loaded || defines_a_name_twice(loaded->settings.security.users) ||
+      defines_a_name_twice(loaded->settings.security.roles))
+    return;
   Config config(*std::move(loaded));
   const Settings before = config.settings();
   if (!pairs.empty() && !config.set(pairs)) CHECK(config.settings() == before);

@@ -46,8 +46,12 @@ class Node final : private Host {
   void call(const Function& function) {
     resp::Output output;
     resp::ReplyWriter reply(output, resp::Protocol::resp3);
-    (void)interpreter_.run(
-        {.reference = function.reference, .is_function = true, .name = function.name}, reply);
+    (void)interpreter_.run({.reference = function.reference,
+                            .is_function = true,
+                            .name = function.name,
+                            .keys = {},
+                            .arguments = {}},
+                           reply);
     interpreter_.forget(function.reference);
     resp::ReplyParser parser({.depth_max = 10'000, .line_max = kBytesMax});
     std::vector<resp::Value> values;
