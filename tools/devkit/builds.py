@@ -4,7 +4,7 @@ import os
 import subprocess
 import sys
 
-from . import arm, packages
+from . import arm, packages, toolchain
 from .common import BUILD, CPUS, ROOT, DevError, Progress, Tally, run, say
 from .schedule import Job
 
@@ -25,7 +25,7 @@ def configure(preset: str) -> None:
     if (folder / "build.ninja").exists() and made_of.exists() and \
             made_of.read_bytes() == PRESETS.read_bytes():
         return
-    packages.require("g++", "cmake")
+    toolchain.require("g++", "cmake")
     if preset == arm.PRESET:
         arm.prepare()
     if run(["cmake", "--preset", preset, "--fresh"], quiet=True) != 0:

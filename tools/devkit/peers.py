@@ -1,7 +1,8 @@
-"""Programs of others that tests need and Debian 12 lacks. They come from conda-forge, through
+"""Programs of others that builds or tests need and Debian 12 lacks. They come from conda-forge, through
 micromamba, and are kept in the user's cache."""
 import fcntl
 import hashlib
+import platform
 import shutil
 from pathlib import Path
 
@@ -21,9 +22,12 @@ PACKAGES = {
                "nlohmann_json", "librdkafka", "zstd", "xxhash", "liblzf", "jemalloc", "gtest",
                "gmock", "pugixml", "lz4-c", "simdjson", "re2", "libutf8proc", "libhwy"],
     "vectors": ["python=3.11", "hnswlib=0.8", "faiss-cpu=1.10", "numpy", "scipy", "redisvl=0.16"],
+    "g++": [f"gxx_impl_linux-{platform.machine().removeprefix('x86_')}=16"],
+    "cmake": ["cmake=4.4"],
+    "node": ["nodejs=26"],
 }
-# ./dev setup leaves these to the long runs that use them.
-ON_DEMAND = {"newest", "minio", "rclone", "vectors"}
+# ./dev setup leaves these to the long runs that use them, and to toolchain.py.
+ON_DEMAND = {"newest", "minio", "rclone", "vectors", "g++", "cmake", "node"}
 
 
 def can_install() -> bool:
