@@ -65,7 +65,7 @@ void SearchDriver::free_later(search::Indexes::Gone gone) {
       [] {});
 }
 
-SearchDriver::IdleIndexes SearchDriver::tick(std::size_t room_for_queries) {
+void SearchDriver::tick(std::size_t room_for_queries) {
   const Instant now = node_.main_worker().loop().now();
   cursors_.close_idle(now);
   links_.close_idle(now);
@@ -78,27 +78,33 @@ SearchDriver::IdleIndexes SearchDriver::tick(std::size_t room_for_queries) {
       node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
       break;
     }
-  return has_newer_catalogs_ && now >= next_review_ ? review_catalogs(now) : IdleIndexes();
+  if (has_newer_catalogs_) review_newer_catalogs();
+}
+
+// The flag stays set for one more tick after a merge, so that the replicas are checked even if the
+// definition has been dropped at once.
+void SearchDriver::review_newer_catalogs() {
+  bool has_newer = std::exchange(has_merged_newer_, false);
+  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
+    has_newer = has_newer || catalog_of(database).needs_whole_engine();
+  has_newer_catalogs_ = has_newer;
 }
 
 bool SearchDriver::may_drop_idle_indexes() const {
   return !node_.settings().cluster.enabled && node_.settings().replication.active.name.empty();
 }
 
-// Finds out whether the catalogs are still newer ones, and lists the temporary indexes that are
-// idle. A replica leaves that to its primary, and counts the time anew when it is promoted.
-SearchDriver::IdleIndexes SearchDriver::review_catalogs(Instant now) {
-  IdleIndexes idle;
-  next_review_ = now + 250ms;
-  const bool drops =
-      may_drop_idle_indexes() && !node_.policy().is_replica && !node_.policy().loading;
+// A replica leaves the dropping to its primary, and counts the time anew when it is promoted.
+SearchDriver::IdleIndexes SearchDriver::find_idle_indexes() {
   const auto known = std::exchange(last_uses_, {});
-  bool has_newer = std::exchange(has_merged_newer_, false);  // replicas are checked meanwhile
+  if (!has_newer_catalogs_ || !may_drop_idle_indexes() || node_.policy().is_replica ||
+      node_.policy().loading)
+    return {};
+  const Instant now = node_.main_worker().loop().now();
+  IdleIndexes idle;
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
-    has_newer = has_newer || catalog_of(database).needs_whole_engine();
     for (const auto& [name, entry] : catalog_of(database).entries()) {
-      if (!drops || entry.definition == nullptr || entry.definition->idle_seconds_max == 0)
-        continue;
+      if (entry.definition == nullptr || entry.definition->idle_seconds_max == 0) continue;
       const auto before = known.find({database, name});
       const bool is_used =
           indexes_of(database)->find(name)->is_in_use.exchange(false) || before == known.end();
@@ -109,7 +115,6 @@ SearchDriver::IdleIndexes SearchDriver::review_catalogs(Instant now) {
         idle.emplace_back(database, name);
     }
   }
-  has_newer_catalogs_ = has_newer;
   return idle;
 }
 

@@ -65,10 +65,13 @@ class SearchDriver {
   // The time that the workers have spent on scans. Any thread.
   Duration build_time() const { return Duration(build_ticks_.load()); }
 
-  // Ten times a second, on the main worker, with what the budget has left for queries. Returns the
-  // temporary indexes that the caller must drop, each with its database.
+  // The main worker calls these two functions ten times a second. `room_for_queries` is the memory
+  // that the budget has left for queries.
+  void tick(std::size_t room_for_queries);
+  // Returns the TEMPORARY indexes that have not been used in time, each with its database. The
+  // caller must drop them.
   using IdleIndexes = std::vector<std::pair<unsigned, std::string>>;
-  IdleIndexes tick(std::size_t room_for_queries);
+  IdleIndexes find_idle_indexes();
   // Each worker calls this at the end of its turns. Returns true if there is more to do at once.
   bool on_turn(Worker& worker) {
     return (has_work_.load() || is_scanning_.load() ||
@@ -104,7 +107,7 @@ class SearchDriver {
   search::Room find_room() const;
   void free_later(search::Indexes::Gone gone);
   void tend_failures();
-  IdleIndexes review_catalogs(Instant now);
+  void review_newer_catalogs();
 
   Node& node_;
   const FindUsage find_usage_;
@@ -116,7 +119,7 @@ class SearchDriver {
   bool may_scan_ = true, has_merged_newer_ = false;
   Survey survey_;
   std::atomic<Duration::rep> build_ticks_ = 0;
-  Instant next_survey_{}, next_review_{};
+  Instant next_survey_{};
   std::map<std::pair<unsigned, std::string>, Instant> last_uses_;  // of temporary indexes
   // These two belong to the main worker.
   Loop* linking_loop_ = nullptr;

@@ -416,7 +416,8 @@ void Server::tick() {
   if (const Loans loans = eviction_.loans(client_memory_.total(), loans_); loans != loans_)
     main_worker().dispatcher().change_alone([&] { lend_memory(loans); });
   defragmentation_.tick();
-  node::drop_idle_indexes(*this, search_.tick(eviction_.room_for_queries()));
+  search_.tick(eviction_.room_for_queries());
+  node::drop_idle_indexes(*this, search_.find_idle_indexes());
   sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)

@@ -17,7 +17,8 @@ Result<> run_query_part(commands::Call& call);
 // FT.CREATE and the other changes of definitions, FT._PURGE (definitions.cc).
 Result<> change_definitions(commands::Call& call);
 Result<> purge_part(commands::Call& call);
-// Deletes the idle temporary indexes and their keys, in the background. On the main worker.
+// Begins to delete the keys of these TEMPORARY indexes, which nobody has used for too long, and
+// drops each index once its keys are gone. It must be called on the main worker.
 void drop_idle_indexes(Node& node, const std::vector<std::pair<unsigned, std::string>>& idle);
 
 // FT.ADD and its like (documents.cc).
