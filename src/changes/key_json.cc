@@ -89,8 +89,14 @@ void write_stream(json::Writer& out, const values::StreamValue& stream) {
               {"groups", json::list(stream.groups(), write_named_group)}});
 }
 
-// Each opaque type has an overload. The items of a filter cannot be listed, so its parameters and
-// counters are written.
+template <class Value>
+  requires requires(json::Writer& out, const Value& value) { value.write_json(out); }
+void write_opaque(json::Writer& out, const Value& value) {
+  value.write_json(out);
+}
+
+// The other opaque types have an overload here. The items of a filter cannot be listed, so its
+// parameters and counters are written.
 void write_opaque(json::Writer& out, const sketches::BloomFilter& filter) {
   const auto write_layer = [](json::Writer& to, const sketches::BloomFilter::Layer& layer) {
     to.object({{"capacity", layer.figures.capacity},

@@ -76,7 +76,7 @@ bool is_flagged(const CommandSpec& spec) {
 }
 
 // In the order in which they are shown.
-constexpr CategoryRule kCategories[] = {
+constexpr CategoryRule kOwnRules[] = {
     {"keyspace", is_marked<Category::keyspace>},
     {"read",
      [](const CommandSpec& spec) {
@@ -120,9 +120,17 @@ constexpr CategoryRule kCategories[] = {
     {"cuckoo", [](const CommandSpec& spec) { return spec.name.starts_with("cf."); }},
     {"cms", [](const CommandSpec& spec) { return spec.name.starts_with("cms."); }},
     {"topk", [](const CommandSpec& spec) { return spec.name.starts_with("topk."); }},
-    {"json", is_of<Group::json>},
-    {"search", is_of<Group::search>},
 };
+
+template <std::size_t... kAt>
+constexpr auto with_group_rules(std::index_sequence<kAt...>) {
+  std::array<CategoryRule, std::size(kOwnRules) + sizeof...(kAt)> all{};
+  auto* next = std::ranges::copy(kOwnRules, all.data()).out;
+  ((*next++ = {name_of(kCategoryGroups[kAt]), is_of<kCategoryGroups[kAt]>}), ...);
+  return all;
+}
+constexpr auto kCategories =
+    with_group_rules(std::make_index_sequence<std::size(kCategoryGroups)>());
 
 const CategoryRule* find_category(std::string_view name) {
   const auto* found =
@@ -136,54 +144,6 @@ bool is_plain_range(const KeySpec& key) {
 }
 
 }  // namespace
-
-std::string_view name_of(Group group) {
-  switch (group) {
-    case Group::string:
-      return "string";
-    case Group::generic:
-      return "generic";
-    case Group::connection:
-      return "connection";
-    case Group::server:
-      return "server";
-    case Group::list:
-      return "list";
-    case Group::hash:
-      return "hash";
-    case Group::set:
-      return "set";
-    case Group::sorted_set:
-      return "sorted-set";
-    case Group::stream:
-      return "stream";
-    case Group::bitmap:
-      return "bitmap";
-    case Group::hyperloglog:
-      return "hyperloglog";
-    case Group::geo:
-      return "geo";
-    case Group::json:
-      return "json";
-    case Group::search:
-      return "search";
-    case Group::vector_set:
-      return "vector-set";
-    case Group::filter:
-      return "filter";
-    case Group::pubsub:
-      return "pubsub";
-    case Group::scripting:
-      return "scripting";
-    case Group::transactions:
-      return "transactions";
-    case Group::cluster:
-      return "cluster";
-    case Group::sentinel:
-      return "sentinel";
-  }
-  return "generic";
-}
 
 Words flag_names(const CommandSpec& spec) {
   const bool movable = legacy_keys(spec).movable;

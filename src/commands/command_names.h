@@ -15,7 +15,6 @@ namespace banyan::commands {
 
 using Words = std::vector<std::string_view>;
 
-std::string_view name_of(Group group);          // "sorted-set"
 Words flag_names(const CommandSpec& spec);      // those that COMMAND INFO shows
 Words key_flag_names(KeyFlag flags);            // "RO", "access"
 Words category_names(const CommandSpec& spec);  // without '@'

@@ -21,6 +21,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "commands/group.h"
 
 namespace banyan::commands {
 
@@ -89,31 +90,6 @@ constexpr bool has(Flag set, Flag flag) {
   return (static_cast<std::uint64_t>(set) & static_cast<std::uint64_t>(flag)) != 0;
 }
 
-// The groups of the documentation; a data group is also an ACL category, but `filter` and
-// `vector_set` are not.
-enum class Group : std::uint8_t {
-  string,
-  generic,
-  connection,
-  server,
-  list,
-  hash,
-  set,
-  sorted_set,
-  stream,
-  bitmap,
-  hyperloglog,
-  geo,
-  filter,
-  pubsub,
-  scripting,
-  transactions,
-  cluster,
-  sentinel,
-  json,
-  search,
-  vector_set,
-};
 // ACL categories beyond those that follow from flags (write, read, fast, slow, admin, dangerous,
 // blocking, pubsub) and group.
 enum class Category : std::uint8_t {

@@ -48,13 +48,16 @@ struct ActiveSite {
 
 inline constexpr std::chrono::milliseconds kPrimaryMaxLagMin{500}, kPrimaryMaxLagMax{600'000};
 
+inline constexpr std::string_view kReplicaModules[] = {"bf", "timeseries"};
+
 struct Replication {
   std::string primary_host;  // empty = this node is a primary
   std::uint16_t primary_port = 0;
   std::string primary_user, primary_password, primary_password_file;
   bool serve_stale_data = true, read_only = true, ignore_maxmemory = true, lazy_flush = false;
   bool ignore_disk_write_errors = false, announced = true, replicas_have_json = false;
-  int priority = 100;  // 0 = never promote
+  int replica_modules = 0;  // bit i stands for kReplicaModules[i]
+  int priority = 100;       // 0 = never promote
   std::string announce_ip;
   std::uint16_t announce_port = 0;
   std::chrono::seconds timeout{60}, ping_period{10};
@@ -167,6 +170,12 @@ struct Settings {
   std::vector<RawLine> sentinel;  // `sentinel ...` lines, only in Sentinel mode
   friend bool operator==(const Settings&, const Settings&) = default;
 };
+
+inline bool replicas_have_module(const Settings& settings, std::string_view name) {
+  for (std::size_t i = 0; i < std::size(kReplicaModules); ++i)
+    if (kReplicaModules[i] == name) return (settings.replication.replica_modules >> i & 1) != 0;
+  return false;
+}
 
 // `hz` is a hint: what is outside is accepted and moved to the nearer end.
 inline constexpr int kHzMin = 1, kHzMax = 500;

@@ -18,6 +18,7 @@ constexpr ChoiceName kDisklessLoad[] = {
     {"flushdb", int(DisklessLoad::swapdb) + 1},            // Redis
     {"flush-before-load", int(DisklessLoad::swapdb) + 2},  // Valkey
 };
+constexpr ChoiceName kModules[] = {{"none", 0}, {kReplicaModules[0], 1}, {kReplicaModules[1], 2}};
 constexpr ChoiceName kAckModes[] = {
     {"async", int(AckMode::async)},
     {"quorum", int(AckMode::quorum)},
@@ -111,6 +112,14 @@ constexpr Setting kTable[] = {
      .kind = boolean<In<&Replication::replicas_have_json>>(),
      .summary = "Declares that all replicas that run Redis or Valkey have a JSON module, so that "
                 "they may follow while documents exist. Valkey also needs `rdb-format valkey`."},
+    {.name = "replicas-have-modules",
+     .kind = Choice{.get = [](const Settings& s) { return s.replication.replica_modules; },
+                    .set = [](Settings& s, int bits) { s.replication.replica_modules = bits; },
+                    .names = kModules,
+                    .several = true},
+     .flags = Flag::several_words,
+     .summary = "Declares which modules all replicas that run Redis have, so that they may follow "
+                "while filters and t-digests (`bf`) or time series (`timeseries`) exist."},
     {.name = "replica-lazy-flush",
      .aliases = {{{"slave-lazy-flush"}}},
      .kind = boolean<In<&Replication::lazy_flush>>(),

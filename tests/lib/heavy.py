@@ -57,7 +57,8 @@ KINDS = {
 def type_names() -> set[str]:
     """Returns the names of all types that the server has."""
     source = Path(__file__).resolve().parents[2] / "src/data/values/type.h"
-    return set(re.findall(r'return \{"([^"]+)", Shape::', source.read_text()))
+    pattern = r'return (?:\{|\{\.name = |describe_filter\()"([^"]+)"'
+    return set(re.findall(pattern, source.read_text()))
 
 
 def fill(node: Node, kind: Kind, megabytes: int) -> None:

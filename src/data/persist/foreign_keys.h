@@ -1,5 +1,5 @@
-// ForeignKeys: collects the keys of a snapshot whose type Banyan lacks (arrays, vector sets, values
-// of other modules), so that the refusal can name the types and several keys.
+// ForeignKeys: collects the keys of a snapshot whose type Banyan lacks (such as the values of
+// other modules), so that the refusal can name the types and several keys.
 //
 // Threads   None.
 #pragma once

@@ -16,8 +16,9 @@ class ModuleReader final : public encodings::FigureReader {
  public:
   ModuleReader(RdbReader& reader, const HashSecret& secret) : reader_(reader), secret_(secret) {}
   // `parts` keeps the progress in a long text from one reader to the next.
-  ModuleReader(RdbReader& reader, const HashSecret& secret, StringParts& parts)
-      : reader_(reader), secret_(secret), parts_(&parts) {}
+  ModuleReader(RdbReader& reader, const HashSecret& secret, StringParts& parts,
+               bool has_opcodes = true)
+      : reader_(reader), secret_(secret), parts_(&parts), has_opcodes_(has_opcodes) {}
 
   Result<std::uint64_t> number() override {
     TRY_DO(expect(kModuleUnsigned));
@@ -25,7 +26,7 @@ class ModuleReader final : public encodings::FigureReader {
   }
   // Redis writes signed numbers with the opcode of unsigned ones, although they have their own.
   Result<std::int64_t> signed_number() override {
-    TRY(const std::uint64_t opcode, reader_.length());
+    TRY(const std::uint64_t opcode, has_opcodes_ ? reader_.length() : kModuleSigned);
     if (opcode != kModuleSigned && opcode != kModuleUnsigned)
       return corrupt("unexpected opcode in module data");
     TRY(const std::uint64_t bits, reader_.length());
@@ -56,6 +57,7 @@ class ModuleReader final : public encodings::FigureReader {
 
  private:
   Result<> expect(std::uint64_t opcode) {
+    if (!has_opcodes_) return {};
     TRY(const std::uint64_t found, reader_.length());
     if (found != opcode) return corrupt("unexpected opcode in module data");
     return {};
@@ -64,6 +66,7 @@ class ModuleReader final : public encodings::FigureReader {
   RdbReader& reader_;
   HashSecret secret_;
   StringParts* parts_ = nullptr;
+  bool has_opcodes_ = true;
   std::string scratch_;
 };
 

@@ -31,7 +31,7 @@ inline constexpr int kRdbVersionWritten = 10;    // what a Redis 7.0 can still r
 inline constexpr int kRdbVersionWrittenMin = 9;  // what a Redis 5 can: all opcodes we write
 inline constexpr int kRdbVersionWithFieldExpiry = 12;  // Redis 7.4: hashes whose fields expire
 inline constexpr int kRdbVersionWithProducers = 13;    // Redis 8.6: XADD IDMP
-inline constexpr int kRdbVersionWithReleased = 14;     // Redis 8.8: XNACK
+inline constexpr int kRdbVersionWithReleased = 14;     // Redis 8.8: XNACK, arrays
 inline constexpr int kRdbVersionWithChecksum = 5;
 inline constexpr int kRdbVersionOfValkey = 80;     // Valkey 9: hashes whose fields expire
 inline constexpr int kRdbVersionOfValkeyMax = 81;  // Valkey 9.2
@@ -117,7 +117,8 @@ constexpr bool has_expiring_fields(RdbType type) {
 // The oldest version that has a type which we write.
 constexpr int rdb_version_for(RdbType type) {
   if (type == RdbType::valkey_hash_with_expiry) return kRdbVersionOfValkey;
-  if (type == RdbType::stream_with_released) return kRdbVersionWithReleased;
+  if (type == RdbType::stream_with_released || type == RdbType::array)
+    return kRdbVersionWithReleased;
   if (type == RdbType::stream_with_producers) return kRdbVersionWithProducers;
   return has_expiring_fields(type) ? kRdbVersionWithFieldExpiry : kRdbVersionWritten;
 }

@@ -6,7 +6,6 @@
 #include "data/persist/stream_commands.h"
 #include "data/persist/value_elements.h"
 #include "data/persist/values.h"
-#include "data/suggestions/recipe.h"
 #include "data/values/opaque_body.h"
 #include "data/values/stream.h"
 
@@ -76,7 +75,7 @@ bool write_restore(CommandWriter& out, const Entry& entry, const CommandForm& fo
     out.progress().work = dump.progress.work;
     dump.checksum = crc64(dump.checksum, Bytes(dump.payload).substr(before));
     if (!is_whole) return false;
-    end_summed_dump(dump.payload, dump.checksum);
+    end_summed_dump(dump.payload, dump.checksum, rdb_version_for(rdb_type(entry)));
     out.progress().is_second_pass = true;
     out.begin("RESTORE", 2);
     out.word("0");

@@ -17,23 +17,26 @@ using values::Type;
 // Writes the elements that this piece has room for; the others are only counted.
 class ModuleWriter final : public encodings::FigureWriter {
  public:
-  ModuleWriter(std::string& out, Compression compression, ValueProgress& progress)
-      : out_(out), compression_(compression), progress_(progress) {}
+  ModuleWriter(std::string& out, Type type, Compression compression, ValueProgress& progress)
+      : out_(out),
+        compression_(compression),
+        progress_(progress),
+        is_module_(opaque_rdb_type(type) == RdbType::module_2) {}
 
   void begin(Type type, std::uint64_t version) {
     if (!is_due()) return;
-    append_length(out_, module_id(values::name_of(type), version));
+    if (is_module_) append_length(out_, module_id(values::name_of(type), version));
     note(0);
   }
   void number(std::uint64_t value) override {
     if (!is_due()) return;
-    append_length(out_, kModuleUnsigned);
+    append_opcode(kModuleUnsigned);
     append_length(out_, value);
     note(0);
   }
   void real(double value) override {
     if (!is_due()) return;
-    append_length(out_, kModuleDouble);
+    append_opcode(kModuleDouble);
     append_double(out_, value);
     note(0);
   }
@@ -49,7 +52,7 @@ class ModuleWriter final : public encodings::FigureWriter {
       return append_text(page);
     }
     if (is_due()) {
-      append_length(out_, kModuleString);
+      append_opcode(kModuleString);
       append_length(out_, size);
       note(0);
     }
@@ -76,7 +79,7 @@ class ModuleWriter final : public encodings::FigureWriter {
   // True if nothing is left to write.
   bool end() {
     if (!is_due()) return false;
-    append_length(out_, kModuleEnd);
+    append_opcode(kModuleEnd);
     note(0);
     return true;
   }
@@ -85,8 +88,11 @@ class ModuleWriter final : public encodings::FigureWriter {
   bool is_due() {
     return is_in_row_ || (elements_++ == progress_.next && !progress_.is_piece_over());
   }
+  void append_opcode(std::uint64_t opcode) {
+    if (is_module_) append_length(out_, opcode);
+  }
   void append_text(Bytes text) {
-    append_length(out_, kModuleString);
+    append_opcode(kModuleString);
     append_string(out_, text, compression_);
     note(text.size());
   }
@@ -99,15 +105,14 @@ class ModuleWriter final : public encodings::FigureWriter {
   std::string& out_;
   Compression compression_;
   ValueProgress& progress_;
+  const bool is_module_;
   std::uint64_t elements_ = 0;  // that were met
   bool is_in_row_ = false;      // which is one element
 };
 
 std::optional<Type> type_of_module(std::uint64_t id) {
-  const std::string name = module_name(id);
-  for (const Type type : values::kOpaqueTypes)
-    if (name == values::name_of(type)) return type;
-  return std::nullopt;
+  return values::find_opaque(
+      [name = module_name(id)](const auto& its) { return name == its.name; });
 }
 
 template <class Handle>
@@ -117,9 +122,9 @@ class OperandLoader final : public ValueLoader {
       : key_(key), secret_(secret), figures_(Handle::kLoader(version)) {}
 
   Result<bool> step(RdbReader& reader) override {
-    ModuleReader in(reader, secret_, parts_);
+    ModuleReader in(reader, secret_, parts_, opaque_rdb_type(Handle::kType) == RdbType::module_2);
     Result<bool> is_last = read(in);
-    if (is_last) return is_last;
+    if (is_last || opaque_rdb_type(Handle::kType) != RdbType::module_2) return is_last;
     return std::unexpected(std::move(is_last).error().in(
         fmt::format("{} integrity check failed", name_of(Handle::kType))));
   }
@@ -182,15 +187,17 @@ class ModuleLoader final : public ValueLoader {
 
 bool append_module_value(std::string& out, const Entry& entry, Compression compression,
                          ValueProgress& progress) {
-  ModuleWriter writer(out, compression, progress);
+  ModuleWriter writer(out, entry.type(), compression, progress);
   values::with_opaque(entry.type(), [&]<class Handle>(Handle) {
-    writer.begin(Handle::kType, Handle::kVersion);
-    save(writer, Handle::of(entry.body()));
+    const auto& value = Handle::of(entry.body());
+    if constexpr (requires { value.saved_version(); })
+      writer.begin(Handle::kType, value.saved_version());
+    else
+      writer.begin(Handle::kType, Handle::kVersion);
+    save(writer, value);
   });
   return writer.end();
 }
-
-bool is_known_module(std::uint64_t id) { return type_of_module(id).has_value(); }
 
 bool can_load_module(std::uint64_t id) {
   const std::optional<Type> type = type_of_module(id);
@@ -199,8 +206,21 @@ bool can_load_module(std::uint64_t id) {
          });
 }
 
-std::unique_ptr<ValueLoader> module_loader(Bytes key, const HashSecret& secret) {
-  return std::make_unique<ModuleLoader>(key, secret);
+std::optional<Type> opaque_type_of(RdbType type, Bytes payload) {
+  if (type != RdbType::module_2)
+    return values::find_opaque(
+        [type](const auto& its) { return its.rdb_type != 0 && RdbType{its.rdb_type} == type; });
+  const Result<std::uint64_t> id = RdbReader(payload).length();
+  return id ? type_of_module(*id) : std::nullopt;
+}
+
+std::unique_ptr<ValueLoader> opaque_loader(RdbType type, Bytes key, const HashSecret& secret) {
+  if (type == RdbType::module_2) return std::make_unique<ModuleLoader>(key, secret);
+  const std::optional<Type> own = opaque_type_of(type, {});
+  if (!own) return nullptr;
+  return values::with_opaque(*own, [&]<class Handle>(Handle) -> std::unique_ptr<ValueLoader> {
+    return std::make_unique<OperandLoader<Handle>>(key, Handle::kVersion, secret);
+  });
 }
 
 }  // namespace banyan::persist

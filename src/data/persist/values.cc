@@ -33,7 +33,7 @@ RdbType rdb_type(const Entry& entry, config::RdbFormat format) {
     case values::Shape::stream:
       return stream_rdb_type(values::Stream::of(entry.body()), format);
     case values::Shape::opaque:
-      return RdbType::module_2;
+      return opaque_rdb_type(entry.type());
   }
   return RdbType::string;
 }
@@ -88,13 +88,13 @@ Error failed_check(RdbType type, Error cause) {
 
 std::unique_ptr<ValueLoader> loader_for(RdbType type, Bytes key, const LoadOptions& options) {
   if (type == RdbType::string) return text_loader(key);
-  if (type == RdbType::module_2) return module_loader(key, options.limits.table_secret);
   if (is_list(type)) return list_loader(type, key, options.limits);
   if (type == RdbType::set) return set_loader(key, options.limits);
   if (type == RdbType::zset || type == RdbType::zset_2)
     return sorted_set_loader(type, key, options.limits);
   if (is_stream(type)) return stream_loader(type, key, options);
-  return is_hash(type) && !is_packed_hash(type) ? hash_loader(type, key, options) : nullptr;
+  if (is_hash(type) && !is_packed_hash(type)) return hash_loader(type, key, options);
+  return opaque_loader(type, key, options.limits.table_secret);
 }
 
 static Result<Entry*> load_checked(RdbReader& reader, RdbType type, Bytes key,

@@ -7,7 +7,7 @@
 #include "data/documents/recipe.h"
 #include "data/sketches/dump_chunks.h"
 #include "data/sketches/saved_form.h"
-#include "data/suggestions/suggestions.h"
+#include "data/suggestions/recipe.h"
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
@@ -18,7 +18,8 @@ namespace banyan::values {
 
 // `Class` needs copy(), memory_bytes(), page_count(), loan() and share_with(), and an overload of
 // save() as in saved_form.h. `kMakeLoader` returns a FigureLoader for a version of that form, and
-// `kNewest` is the version that is written. See also data/encodings/recipe.h.
+// `kNewest` is the version that is written, unless the class chooses one with saved_version().
+// A class may have a write_json() for the relay, and a recipe (data/encodings/recipe.h).
 template <class Class, auto kMakeLoader, std::uint64_t kNewest>
 struct OpaqueClass {
   using Value = Class;

@@ -2,8 +2,8 @@
 //
 // Vocabulary   The *shape* of a type says how code that handles all keys must treat its values:
 //              saving, digests, backups, merges and the relay. Each of the six types of Redis has a
-//              shape of its own. All others are *opaque*: they are saved as the values of a module,
-//              and copied and compared as a whole.
+//              shape of its own. All others are *opaque*: they are saved as rows of figures, and
+//              copied and compared as a whole.
 // A new type   gets an enumerator and a description here, and a line in opaque_body.h. The code
 //              does not compile without them.
 // Threads      Constants.
@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -36,46 +37,84 @@ enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, o
 
 struct TypeDescription {
   const char* name;  // as TYPE answers
-  Shape shape;
+  Shape shape = Shape::opaque;
   // A command that writes such a value. A server that lacks the command cannot hold the type.
-  std::string_view command;
-  // What a replica must announce with REPLCONF capa to get such values, or nothing.
-  std::string_view capability;
+  std::string_view command = {};
+
+  // The remaining members concern only opaque types.
+  // What a replica must announce with REPLCONF capa to get such values.
+  std::string_view capability = {};
   std::string_view plural = capability;  // what messages call the values with that capability
+  // A replica of Redis can hold such values too, if it has this module, or if it is of Redis 8.
+  std::string_view module = {};
+  bool is_in_redis_8 = false;
+  // A type that is no module in Redis has its own type byte in RDB files.
+  std::uint8_t rdb_type = 0;
+  // The command with which the dashboard describes a value, and the field of its reply that counts
+  // the elements.
+  std::string_view summary_command = {}, size_field = {};
+  // How the names of the type's commands begin, in lower case. It is empty for the types that the
+  // active sites of version 0.4.0 know; those sites are not sent the writes to any other.
+  std::string_view newer_commands = {};
 };
+
+constexpr TypeDescription describe_filter(const char* name, std::string_view command,
+                                          std::string_view summary_command,
+                                          std::string_view size_field = {}) {
+  return {.name = name,
+          .command = command,
+          .capability = "filters",
+          .module = "bf",
+          .summary_command = summary_command,
+          .size_field = size_field};
+}
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
 constexpr TypeDescription describe(Type type) {
   switch (type) {
     case Type::string:
-      return {"string", Shape::string, "SET", ""};
+      return {"string", Shape::string, "SET"};
     case Type::list:
-      return {"list", Shape::list, "RPUSH", ""};
+      return {"list", Shape::list, "RPUSH"};
     case Type::set:
-      return {"set", Shape::set, "SADD", ""};
+      return {"set", Shape::set, "SADD"};
     case Type::sorted_set:
-      return {"zset", Shape::sorted_set, "ZADD", ""};
+      return {"zset", Shape::sorted_set, "ZADD"};
     case Type::hash:
-      return {"hash", Shape::hash, "HSET", ""};
+      return {"hash", Shape::hash, "HSET"};
     case Type::stream:
-      return {"stream", Shape::stream, "XADD", ""};
+      return {"stream", Shape::stream, "XADD"};
     case Type::bloom_filter:
-      return {"MBbloom--", Shape::opaque, "BF.ADD", "filters"};
+      return describe_filter("MBbloom--", "BF.ADD", "BF.INFO", "Number of items inserted");
     case Type::cuckoo_filter:
-      return {"MBbloomCF", Shape::opaque, "CF.ADD", "filters"};
+      return describe_filter("MBbloomCF", "CF.ADD", "CF.INFO", "Number of items inserted");
     case Type::count_min_sketch:
-      return {"CMSk-TYPE", Shape::opaque, "CMS.INCRBY", "filters"};
+      return describe_filter("CMSk-TYPE", "CMS.INCRBY", "CMS.INFO");
     case Type::top_k:
-      return {"TopK-TYPE", Shape::opaque, "TOPK.ADD", "filters"};
+      return describe_filter("TopK-TYPE", "TOPK.ADD", "TOPK.INFO");
     case Type::document:
-      return {"ReJSON-RL", Shape::opaque, "JSON.SET", "banyan-json", "JSON documents"};
+      return {.name = "ReJSON-RL",
+              .command = "JSON.SET",
+              .capability = "banyan-json",
+              .plural = "JSON documents"};
     case Type::vector_set:
-      return {"vectorset", Shape::opaque, "VADD", "banyan-vector-sets", "vector sets"};
+      return {.name = "vectorset",
+              .command = "VADD",
+              .capability = "banyan-vector-sets",
+              .plural = "vector sets",
+              .is_in_redis_8 = true,
+              .summary_command = "VINFO",
+              .size_field = "size"};
     case Type::suggestions:
-      return {"trietype0", Shape::opaque, "FT.SUGADD", "banyan-suggestions", "suggestions"};
+      return {.name = "trietype0",
+              .command = "FT.SUGADD",
+              .capability = "banyan-suggestions",
+              .plural = "suggestions",
+              .summary_command = "FT.SUGLEN",
+              .newer_commands = "ft.sug"};
   }
-  return {nullptr, Shape::opaque, "", ""};
+  return {nullptr};
 }
 #pragma GCC diagnostic pop
 
@@ -98,7 +137,16 @@ constexpr Shape shape_of(Type type) {
   return is_opaque(type) ? Shape::opaque : static_cast<Shape>(type);
 }
 
-// The two functions above rely on the order of the enumerators, so it must fit the descriptions.
+// Returns the first opaque type whose description passes the test.
+template <class Test>
+constexpr std::optional<Type> find_opaque(const Test& test) {
+  for (const Type type : kOpaqueTypes)
+    if (test(describe(type))) return type;
+  return std::nullopt;
+}
+
+// is_opaque() and shape_of() rely on the order of the enumerators, so that must fit the
+// descriptions.
 static_assert([] {
   for (std::size_t i = 0; i < kTypeCount; ++i) {
     const auto type = static_cast<Type>(i);

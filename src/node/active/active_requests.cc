@@ -81,9 +81,10 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
       (node_.keyspace().has(store::rarity_of(values::Type::document)) ||
        node_.keyspace().has(store::rarity_of(values::Type::vector_set))))
     return fail(context_->refuse_documents(words[1]));
-  if (standing.protocol() < active::kProtocolOfSuggestions &&
-      node_.keyspace().has(store::rarity_of(values::Type::suggestions)))
-    return fail(context_->refuse_documents(words[1], "suggestions"));
+  for (const values::Type type : values::kOpaqueTypes)
+    if (standing.protocol() < active::kProtocolOfNewerTypes &&
+        !describe(type).newer_commands.empty() && node_.keyspace().has(store::rarity_of(type)))
+      return fail(context_->refuse_documents(words[1], describe(type).plural));
   // A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(words[1]) > 0 && context_->may_write())

@@ -119,8 +119,9 @@ bool SiteFeeds::send(Feed& feed) {
     if (lacking.empty()) continue;
     if (feed.protocol < active::kProtocolOfDocuments && has_documents(section))
       return refuse("ERR " + context_.refuse_documents(feed.site));
-    if (feed.protocol < active::kProtocolOfSuggestions && has_suggestions(section))
-      return refuse("ERR " + context_.refuse_documents(feed.site, "suggestions"));
+    if (feed.protocol < active::kProtocolOfNewerTypes)
+      if (const std::optional<values::Type> type = find_newer_type(section))
+        return refuse("ERR " + context_.refuse_documents(feed.site, describe(*type).plural));
     using enum active::Section::Parkings;
     const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);

@@ -92,8 +92,10 @@ bool Replicas::can_hold(const Feed& feed, replication::Extension extension) cons
   const replication::ReplicaProfile& profile = feed.core().profile();
   if (profile.can_hold(extension)) return true;
   const config::Settings& settings = node_.settings();
+  if (profile.capa_history) return false;
+  if (const Bytes module = replication::module_of(extension); !module.empty())
+    return profile.version.empty() && config::replicas_have_module(settings, module);
   return extension == replication::kDocuments && settings.replication.replicas_have_json &&
-         !profile.capa_history &&
          (profile.version.empty() || settings.persistence.rdb_format == config::RdbFormat::valkey);
 }
 

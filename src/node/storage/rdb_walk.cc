@@ -3,15 +3,35 @@
 #include <algorithm>
 #include <iterator>
 #include "data/persist/saved_indexes.h"
-#include "node/search/search_driver.h"
+#include <algorithm>
+#include <iterator>
 
 #include "base/spare_room.h"
 #include "commands/lfu.h"
+#include "data/persist/saved_indexes.h"
+#include "data/persist/value_module.h"
+#include "node/search/search_driver.h"
 #include "node/storage/transit.h"
 
 namespace banyan::node {
 
 namespace {
+
+// Returns the oldest version of the format that has all the opaque types in the keyspace.
+int version_of_opaque_types(const store::Keyspace& keyspace) {
+  int version = persist::kRdbVersionWritten;
+  for (const values::Type type : values::kOpaqueTypes)
+    if (keyspace.has(store::rarity_of(type)))
+      version = std::max(version, rdb_version_for(persist::opaque_rdb_type(type)));
+  return version;
+}
+
+// Neither Redis 7 nor Valkey could read a file with a newer type, so their formats do not apply.
+RdbWalk::Options with_possible_format(const store::Keyspace& keyspace, RdbWalk::Options walk) {
+  if (version_of_opaque_types(keyspace) > persist::kRdbVersionWritten)
+    walk.encoding.format = config::RdbFormat::automatic;
+  return walk;
+}
 
 // A reader that does not know an encoding must find out at the beginning of the file.
 persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
@@ -28,6 +48,7 @@ persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
     options.version = persist::kRdbVersionWithProducers;
   if (keyspace.has(store::Rarity::stream_with_released))
     options.version = persist::kRdbVersionWithReleased;
+  options.version = std::max(options.version, version_of_opaque_types(keyspace));
   return options;
 }
 
@@ -37,9 +58,9 @@ RdbWalk::RdbWalk(Node& node, const Options& options, UnixMs now)
     : keyspace_(node.keyspace()),
       spool_(node.transit().spool()),
       losses_seen_(spool_.losses()),
-      options_(options),
+      options_(with_possible_format(keyspace_, options)),
       now_(now),
-      encoder_(ends_, encoding_of(keyspace_, options)),
+      encoder_(ends_, encoding_of(keyspace_, options_)),
       open_chunk_(keyspace_.snapshots().memory(), 2 * kChunkBytes),
       announced_(keyspace_.database_count()) {
   if (options.format != nullptr) {

@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "data/documents/text.h"
+#include "data/persist/value_module.h"
 #include "data/values/document_body.h"
 
 namespace banyan::active {
@@ -89,15 +90,19 @@ Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
           site};
 }
 
-bool has_suggestions(const Section& section) {
-  constexpr Bytes kBeginningOfDump =
-      "\x07\x81\xb6\xb8\x9e\xb7\x2a\x5e";  // a module value named "trietype0"
-  for (const Write& write : Writes(section))
-    if (write.words.size() > 2 && (equals_ignoring_case(write.words[0].substr(0, 6), "ft.sug") ||
-                                   (write.name == short_name("restore") && write.words.size() > 3 &&
-                                    write.words[3].starts_with(kBeginningOfDump))))
-      return true;
-  return false;
+std::optional<values::Type> find_newer_type(const Section& section) {
+  for (const Write& write : Writes(section)) {
+    const bool restores = write.name == short_name("restore") && write.words.size() > 3;
+    const auto type =
+        restores ? persist::opaque_type_of_dump(write.words[3])
+                 : values::find_opaque([&](const values::TypeDescription& its) {
+                     const Bytes prefix = its.newer_commands;
+                     return !prefix.empty() &&
+                            equals_ignoring_case(write.words[0].substr(0, prefix.size()), prefix);
+                   });
+    if (type && !describe(*type).newer_commands.empty()) return type;
+  }
+  return std::nullopt;
 }
 
 bool has_documents(const Section& section) {

@@ -16,9 +16,9 @@ namespace banyan::active {
 // The versions of the protocol between sites that this program supports. Two sites use the newest
 // one that both support. Banyan 0.3.0 speaks version 3. Version 4 adds revivals, and links sites
 // that each have data at rest that the other lacks. Version 5 (Banyan 0.4.0) adds documents, and
-// version 6 adds local expiries, suggestions and the newer features of search.
+// version 6 adds local expiries, the newer features of search, and the types that 0.4.0 lacks.
 inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 6;
-inline constexpr unsigned kProtocolOfDocuments = 5, kProtocolOfSuggestions = 6;
+inline constexpr unsigned kProtocolOfDocuments = 5, kProtocolOfNewerTypes = 6;
 
 using BySite = std::map<std::string, Progress>;
 

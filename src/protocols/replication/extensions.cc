@@ -24,6 +24,30 @@ const std::vector<Extension>& all_extensions() {
   return all;
 }
 
+static values::TypeDescription description_of(Extension extension) {
+  const auto type =
+      values::find_opaque([&](const auto& its) { return its.capability == extension; });
+  return type ? describe(*type) : values::TypeDescription{""};
+}
+
+bool is_in_redis_8(Extension extension) {
+  return extension == kStreamsOfRedis8 || description_of(extension).is_in_redis_8;
+}
+
+std::string_view module_of(Extension extension) { return description_of(extension).module; }
+
+static std::string holders_of(Extension extension) {
+  if (extension == kDocuments)
+    return "which older Banyan cannot hold. Redis and Valkey need a module and "
+           "'replicas-have-json yes', and Valkey also 'rdb-format valkey'";
+  if (is_in_redis_8(extension))
+    return "which Banyan 0.4 cannot hold. Redis needs version 8.8 and 'repl-rdb-channel yes'";
+  if (module_of(extension).empty()) return "which only replicas of Banyan can hold";
+  return fmt::format(
+      "which only a recent Banyan can hold, or Redis if the primary has 'replicas-have-modules {}'",
+      module_of(extension));
+}
+
 Unfit explain_lack_of(Extension extension) {
   if (extension == kStreamsOfRedis8) {
     const std::string streams =
@@ -62,11 +86,7 @@ Unfit explain_lack_of(Extension extension) {
           : fmt::format("types {} or {}", fmt::join(names.begin(), names.end() - 1, ", "),
                         names.back());
   // Redis reads at most 255 bytes of the reply that contains this text.
-  const std::string_view holders = extension == kDocuments
-                                       ? "which older Banyan cannot hold. Redis and Valkey need a "
-                                         "module and 'replicas-have-json yes', "
-                                         "and Valkey also 'rdb-format valkey'"
-                                       : "which only replicas of Banyan can hold";
+  const std::string holders = holders_of(extension);
   return {fmt::format("{} (keys of the {}), {}. SCAN 0 TYPE finds them", plural, types, holders),
           fmt::format("{} ({}), {}", plural, fmt::join(families, ", "), holders),
           fmt::format("it cannot hold {}", plural)};

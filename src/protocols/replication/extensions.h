@@ -28,6 +28,11 @@ inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";
 // Returns each extension once: those of the opaque types, and then the others.
 const std::vector<Extension>& all_extensions();
 
+bool is_in_redis_8(Extension extension);
+// Returns the module with which Redis can hold the extension, or nothing. Documents have a setting
+// of their own.
+std::string_view module_of(Extension extension);
+
 // Why a replica that lacks an extension is refused.
 struct Unfit {
   std::string for_log, for_replica;  // both continue "this server has"

@@ -61,7 +61,7 @@ struct ReplicaProfile {
   bool can_hold(Extension extension) const {
     return keeps_no_keys() || extensions.contains(extension) ||
            (extension == kNewerIndexes && !extensions.contains(kDocuments)) ||
-           ((extension == kStreamsOfRedis8 || extension == kVectorSets) && is_redis_8);
+           (is_redis_8 && is_in_redis_8(extension));
   }
   // Only Banyan reads the formats of both Redis 8.8 and Valkey 9.1.
   bool reads_all_formats() const { return extensions.contains(kStreamsOfRedis8); }

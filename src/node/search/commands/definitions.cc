@@ -14,7 +14,7 @@ Result<> check_versions_of_sites(Node& node, const search::Catalog& entries) {
   if (!node.active_site().is_on()) return {};
   const bool is_newer = entries.needs_whole_engine();
   for (const auto& [site, protocol] : node.active_site().data().site().protocols())
-    if (protocol < (is_newer ? active::kProtocolOfSuggestions : active::kProtocolOfDocuments))
+    if (protocol < (is_newer ? active::kProtocolOfNewerTypes : active::kProtocolOfDocuments))
       return fail(fmt::format("the site {} runs a version without {}; upgrade it first", site,
                               is_newer ? "this feature of search" : "search"));
   return {};

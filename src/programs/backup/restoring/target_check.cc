@@ -19,6 +19,11 @@ Bytes telling_command(const store::Entry& entry) {
   return has_expiring_fields ? "HPEXPIREAT" : "";
 }
 
+// The memory of a filter says nothing about its saved size, which includes what it has reserved.
+bool is_filter(values::Type type) {
+  return describe(type).capability == describe(values::Type::bloom_filter).capability;
+}
+
 // The other kind of NOPERM is about the command.
 bool is_about_key(Bytes refusal) {
   return refusal.starts_with("NOPERM") && refusal.contains(" to access ");
@@ -86,7 +91,7 @@ Result<> TargetCheck::check_type(const store::Entry& entry) {
                              command));
 }
 
-// A vector set is one argument of RESTORE. A document can be divided, but its strings cannot.
+// An opaque value is one argument of RESTORE, unless it can be divided. Its elements cannot.
 Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Entry& entry) {
   const bool is_document = entry.type() == values::Type::document;
   std::size_t bytes =
@@ -94,7 +99,7 @@ Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Ent
   if (bytes <= kLiveBatchBytes) return {};
   if (!argument_limit_) argument_limit_ = read_argument_limit(servers_);
   if (bytes <= *argument_limit_) return {};
-  if (is_document && !persist::is_one_command(entry, migration::kDivisionForAnyServer))
+  if (!persist::is_one_command(entry, migration::kDivisionForAnyServer))
     bytes = longest_argument(entry);
   if (bytes <= *argument_limit_) return {};
   TRY_DO(try_write(key, entry.type()));
@@ -106,7 +111,7 @@ Result<> TargetCheck::check_whole_size(const changes::Key& key, const store::Ent
                  fmt::format("the {} needs an argument of {} bytes, but only {} fit; raise "
                              "proto-max-bulk-len and client-query-buffer-limit, or leave the key "
                              "out with --best-effort",
-                             is_document ? "document" : "vector set", bytes, *argument_limit_));
+                             is_document ? "document" : "value", bytes, *argument_limit_));
 }
 
 Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, UnixMs) {
@@ -114,8 +119,7 @@ Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, Unix
   TRY_DO(check_type(entry));
   keys_.push_back({database, std::string(entry.key())});
   facts_.push_back({entry.type(), memory_need_of(entry)});
-  if (entry.type() == values::Type::document || entry.type() == values::Type::vector_set ||
-      entry.type() == values::Type::suggestions)
+  if (is_opaque(entry.type()) && !is_filter(entry.type()))
     TRY_DO(check_whole_size(keys_.back(), entry));
   return keys_.size() < kBatchKeys ? Result<>() : check_batch();
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "data/values/type.h"
 #include "programs/dashboard/core/read_limits.h"
 
 namespace banyan::dashboard {
@@ -35,15 +36,10 @@ void append_reply(std::string& to, const resp::Value& reply) {
 }  // namespace
 
 OpaqueType opaque_type(Bytes name) {
-  constexpr OpaqueType kTypes[] = {{"vectorset", "VINFO", "size"},
-                                   {"MBbloom--", "BF.INFO", "Number of items inserted"},
-                                   {"MBbloomCF", "CF.INFO", "Number of items inserted"},
-                                   {"CMSk-TYPE", "CMS.INFO"},
-                                   {"trietype0", "FT.SUGLEN"},
-                                   {kTopKType, "TOPK.INFO"}};
-  for (const OpaqueType& type : kTypes)
-    if (type.name == name) return type;
-  return {};
+  const auto type = values::find_opaque([name](const auto& its) { return its.name == name; });
+  if (!type) return {};
+  const values::TypeDescription its = describe(*type);
+  return {its.name, its.summary_command, its.size_field};
 }
 
 std::optional<std::int64_t> OpaqueValue::size() const {

@@ -4,19 +4,10 @@
 #include <fmt/core.h>
 
 #include "commands/keys.h"
-#include "data/persist/rdb_shape.h"
+#include "data/persist/value_module.h"
 #include "protocols/active/types/forms.h"
 
 namespace banyan::active {
-namespace {
-
-// The DUMP of an opaque value begins with the type of module values, and the ID of its module.
-bool is_dump_of(values::Type type, Bytes dump) {
-  if (dump.size() < 10 || !dump.starts_with("\x07\x81")) return false;
-  return persist::module_name(std::byteswap(load<std::uint64_t>(dump.data() + 2))) == name_of(type);
-}
-
-}  // namespace
 
 Result<> Rules::check_home(const Call& call, Bytes key, Bytes what) const {
   const bool is_merged =
@@ -33,7 +24,8 @@ Result<> Rules::check_copied_value(Call& call) const {
   if (!restores && name != "copy" && name != "move" && !name.starts_with("rename")) return {};
   for (const values::Type type : types_without_rules) {
     const store::Entry* const source = restores ? nullptr : call.db.peek(call.key());
-    if (restores ? is_dump_of(type, call.arg(3)) : source != nullptr && source->type() == type)
+    if (restores ? persist::opaque_type_of_dump(call.arg(3)) == type
+                 : source != nullptr && source->type() == type)
       return check_home(call, call.keys.back().text, fmt::format("the type {}", name_of(type)));
   }
   return {};
