@@ -49,6 +49,7 @@ Result<> add_suggestion(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), SuggestionsBody::kType));
   const Suggestions* const old = place ? &SuggestionsBody::of(place.entry()->body()) : nullptr;
   const bool is_too_long =
+      wanted.text.size() > kCharactersMax &&
       folded_characters(wanted.text.substr(0, 4 * kCharactersMax + 1)).size() > kCharactersMax;
   if (is_too_long && !call.is_replayed())
     return fail(fmt::format("a suggestion can have at most {} characters", kCharactersMax));

@@ -41,6 +41,7 @@ struct Entry : Suggestion {
 
   static std::string pack(const Suggestion& it, std::size_t characters) {
     std::string out;
+    out.reserve(11 + it.text.size() + it.payload.size());
     const auto put = [&](auto value) {
       out.append(reinterpret_cast<const char*>(&value), sizeof value);
     };

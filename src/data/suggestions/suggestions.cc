@@ -20,8 +20,9 @@ bool comes_before(Bytes a, Bytes b) {
   return left.empty() == right.empty() ? a < b : left.empty();
 }
 
-// A string that grows by itself would reserve up to twice its size.
-void replace_entry(std::string& entries, Bytes text, Bytes replacement) {
+// Returns true if the text had no entry. A string that grows by itself would reserve up to twice
+// its size.
+bool replace_entry(std::string& entries, Bytes text, Bytes replacement) {
   Bytes before = Bytes(entries).substr(0, 0), after = entries;
   for (Bytes rest = after; !rest.empty(); after = rest) {
     const Entry entry = Entry::take(rest);
@@ -29,17 +30,21 @@ void replace_entry(std::string& entries, Bytes text, Bytes replacement) {
     if (!comes_before(entry.text, text)) break;
     before = Bytes(entries.data(), rest.data());
   }
+  const bool is_new = before.size() + after.size() == entries.size();
   std::string changed(before.size() + replacement.size() + after.size(), '\0');
   for (char* at = changed.data(); const Bytes part : {before, replacement, after})
     at = std::ranges::copy(part, at).out;
   entries.swap(changed);
+  return is_new;
 }
 
 }  // namespace
 
 std::u32string folded_characters(Bytes text) {
-  std::u32string characters;
-  while (!text.empty()) characters += take_folded(text);
+  std::u32string characters(text.size(), 0);
+  std::size_t count = 0;
+  while (!text.empty()) characters[count++] = take_folded(text);
+  characters.resize(count);
   return characters;
 }
 
@@ -83,21 +88,35 @@ bool Suggestions::remove(Bytes text) {
   return true;
 }
 
-void Suggestions::change(Node& node, std::u32string_view characters, std::size_t depth, Bytes text,
+// A new entry can only improve the summary of a node, so the other entries need not be read.
+bool Suggestions::change(Node& node, std::u32string_view characters, std::size_t depth, Bytes text,
                          Bytes replacement) {
+  const auto update = [&](bool is_new, std::size_t more_bytes) {
+    if (!is_new || node.count == 0) return summarise(node);
+    Bytes packed = replacement;
+    const Entry entry = Entry::take(packed);
+    ++node.count;
+    node.bytes += more_bytes;
+    node.best = std::max(node.best, entry.score);
+    if (entry.characters < node.shortest) node.shortest = entry.characters;
+  };
   if (node.fork == nullptr || depth == characters.size()) {
-    replace_entry(node.entries, text, replacement);
-    summarise(node);
-    return burst(node, depth);
+    const bool is_new = replace_entry(node.entries, text, replacement);
+    update(is_new, replacement.size());
+    burst(node, depth);
+    return is_new;
   }
   if (node.fork->generation != generation_)
     node.fork = std::make_shared<Fork>(Fork{generation_, node.fork->children});
   std::vector<Node>& children = node.fork->children;
   Node& child = child_of(*node.fork, characters[depth]);
-  change(child, characters, depth + 1, text, replacement);
+  const std::size_t bytes_before = child.bytes;
+  const bool is_new = change(child, characters, depth + 1, text, replacement);
+  const std::size_t more_bytes = child.bytes - bytes_before;
   if (child.count == 0) children.erase(children.begin() + (&child - children.data()));
   if (children.empty()) node.fork.reset();
-  summarise(node);
+  update(is_new, more_bytes);
+  return is_new;
 }
 
 void Suggestions::burst(Node& node, std::size_t depth) {

@@ -61,8 +61,8 @@ class Suggestions {
     std::vector<Node> children = {};  // ordered by their labels
   };
 
-  // Without a `replacement`, the entry is removed.
-  void change(Node& node, std::u32string_view characters, std::size_t depth, Bytes text,
+  // Without a `replacement`, the entry is removed. Returns true if the text had no entry before.
+  bool change(Node& node, std::u32string_view characters, std::size_t depth, Bytes text,
               Bytes replacement);
   void burst(Node& node, std::size_t depth);
   static Node& child_of(Fork& fork, char32_t label);
