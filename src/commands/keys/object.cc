@@ -22,7 +22,8 @@ const Entry* find_quietly(Call& call) {
 
 Result<> encoding(Call& call) {
   const Entry* entry = find_quietly(call);
-  entry == nullptr ? call.reply.null() : call.reply.bulk(values::name_of(entry->encoding()));
+  entry == nullptr ? call.reply.null()
+                   : call.reply.bulk(values::name_of(entry->type(), entry->encoding()));
   return {};
 }
 

@@ -34,4 +34,8 @@ const char* name_of(Encoding encoding) {
   return "unknown";
 }
 
+const char* name_of(Type type, Encoding encoding) {
+  return describe(type).encoding != nullptr ? describe(type).encoding : name_of(encoding);
+}
+
 }  // namespace banyan::values

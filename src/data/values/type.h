@@ -50,6 +50,7 @@ struct TypeDescription {
   bool is_in_redis_8 = false;
   // A type that is no module in Redis has its own type byte in RDB files.
   std::uint8_t rdb_type = 0;
+  const char* encoding = nullptr;  // as OBJECT ENCODING answers, if that is not "raw"
   // The command with which the dashboard describes a value, and the field of its reply that counts
   // the elements.
   std::string_view summary_command = {}, size_field = {};
@@ -132,6 +133,8 @@ inline constexpr auto kOpaqueTypes = [] {
 }();
 
 constexpr const char* name_of(Type type) { return describe(type).name; }
+enum class Encoding : std::uint8_t;                 // body.h
+const char* name_of(Type type, Encoding encoding);  // as OBJECT ENCODING answers
 constexpr bool is_opaque(Type type) { return std::to_underlying(type) >= kFirstOpaque; }
 constexpr Shape shape_of(Type type) {
   return is_opaque(type) ? Shape::opaque : static_cast<Shape>(type);

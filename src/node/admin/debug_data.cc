@@ -98,7 +98,7 @@ Result<> debug_object(Call& call) {
   const auto clock = static_cast<std::uint32_t>(call.now() / 1000) & 0xffffff;
   call.reply.simple(fmt::format(
       "Value at:{} refcount:1 encoding:{} serializedlength:{} lru:{} lru_seconds_idle:{}{}",
-      static_cast<const void*>(entry), values::name_of(entry->encoding()),
+      static_cast<const void*>(entry), values::name_of(entry->type(), entry->encoding()),
       saved_bytes(*entry,
                   node_of(call).settings().persistence.rdb_compression != config::Compression::no),
       entry->access(), call.db.context().lfu ? 0 : (clock - entry->access()) & 0xffffff,
