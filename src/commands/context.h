@@ -43,6 +43,7 @@ enum class EventKind : std::uint8_t {
   hash,
   sorted_set,
   stream,
+  array,
   module,  // of the types that Redis has as modules
   expired,
   evicted,

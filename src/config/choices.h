@@ -99,7 +99,7 @@ enum class KeyEvent : std::uint32_t {
   new_key = 1 << 14,                   // n: not part of A
   overwritten = 1 << 15,               // o: not part of A
   type_changed = 1 << 16,              // c: not part of A
-  array = 1 << 17,                     // a: a type that does not exist here
+  array = 1 << 17,                     // a
   subkeyspace_channel = 1 << 18,       // S
   subkeyevent_channel = 1 << 19,       // T
   subkeyspaceitem_channel = 1 << 20,   // I

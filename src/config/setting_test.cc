@@ -222,7 +222,7 @@ TEST(SettingTest, values_are_shown_as_redis_shows_them) {
 TEST(SettingTest, keyspace_events_are_shown_in_a_fixed_order) {
   EXPECT_EQ(text_after("notify-keyspace-events", {"KA"}), "AK");
   EXPECT_EQ(text_after("notify-keyspace-events", {"EK$xg"}), "g$xKE");
-  EXPECT_EQ(text_after("notify-keyspace-events", {"g$lshzxetdKE"}), "AKE");
+  EXPECT_EQ(text_after("notify-keyspace-events", {"g$lshzxetdaKE"}), "AKE");
   EXPECT_EQ(text_after("notify-keyspace-events", {"mnKlE"}), "lnKEm");
   EXPECT_EQ(text_after("notify-keyspace-events", {""}), "");
 }

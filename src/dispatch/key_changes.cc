@@ -25,6 +25,8 @@ KeyEvent class_of(EventKind kind) {
       return KeyEvent::sorted_set;
     case EventKind::stream:
       return KeyEvent::stream;
+    case EventKind::array:
+      return KeyEvent::array;
     case EventKind::module:
       return KeyEvent::module;
     case EventKind::expired:
