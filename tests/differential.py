@@ -41,7 +41,7 @@ from lib.resp import Client, Reply, encode
 from lib.transcript import escape
 
 FAMILIES = ["string", "bitmap", "hyperloglog", "generic", "list", "hash", "set", "sorted-set",
-            "stream", "geo"]
+            "stream", "geo", "array"]
 LEFT_OUT = {"wait", "waitaof", "migrate", "pfselftest", "object help", "xgroup help", "xinfo help",
             "xinfo stream", "xinfo consumers",  # they tell what 7.0 lacks
             "zremrangebylex",  # what it leaves is not said where scores differ
@@ -180,12 +180,16 @@ def own(*words: str | bytes) -> Sent:
 
 def look_at(generator: Generator) -> list[Sent]:
     looks, has_scores = [], {"sorted-set", "geo"} & set(generator.groups)
+    # Redis takes the digest of an array from every index up to the highest, which may never end.
+    has_arrays = "array" in generator.groups
     for key in generator.keys():
         looks += [own("TYPE", key), own("OBJECT", "ENCODING", key)]
+        if has_arrays:  # compare_data() reads their elements
+            continue
         # 7.0 takes the digest of a score's 17 digits.
         looks.append(own("ZRANGE", key, "0", "-1", "WITHSCORES") if has_scores
                      else own("DEBUG", "DIGEST-VALUE", key))
-    return looks if has_scores else [*looks, own("DEBUG", "DIGEST")]
+    return looks if has_scores or has_arrays else [*looks, own("DEBUG", "DIGEST")]
 
 
 def consumers_of(name: str, words: list[bytes]) -> list[tuple[bytes, bytes, bytes]]:
@@ -310,7 +314,8 @@ class Rig:
             with Client(reference) as client:
                 client.call("FLUSHALL")
                 client.pipeline([tuple(sent.words) for sent in round_of(generator, ROUND)])
-                dumps = client.pipeline([("DUMP", key) for key in generator.keys()])
+                dumps = client.pipeline([("DUMP", key) for key in generator.keys()
+                                         if client.call("TYPE", key) != "array"])  # see look_at()
                 self.payloads += [dump for dump in dumps if isinstance(dump, bytes)]
 
     def run(self) -> Tally:

@@ -30,11 +30,12 @@ enum class Group : std::uint8_t {
   json,
   search,
   vector_set,
+  array,
 };
 
 // These groups are also ACL categories, under the same names. The categories of Redis 7 have their
 // own rules in command_names.cc.
-inline constexpr Group kCategoryGroups[] = {Group::json, Group::search};
+inline constexpr Group kCategoryGroups[] = {Group::json, Group::search, Group::array};
 
 constexpr std::string_view name_of(Group group) {
   switch (group) {
@@ -80,6 +81,8 @@ constexpr std::string_view name_of(Group group) {
       return "search";
     case Group::vector_set:
       return "vector-set";
+    case Group::array:
+      return "array";
   }
   return "generic";
 }

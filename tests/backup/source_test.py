@@ -17,7 +17,7 @@ from backup.backup_test import new_key
 from backup.ledger import url
 from backup.log_test import QUICK
 from dashboard.sharded_test import NO_DELAY, start_groups
-from lib import peers, prometheus
+from lib import foreign, peers, prometheus
 from lib.backup import Destination, Recorder
 from lib.cluster import ClusterClient, make_cluster
 from lib.nodes import Node, Nodes, Skip, server_path
@@ -248,10 +248,14 @@ def check_a_shutdown_does_not_wait_for_the_backup_program(nodes: Nodes, peer: st
 
 @peers.needs("redis")
 def test_a_backup_warns_of_what_cannot_be_restored(nodes: Nodes):
-    source, destination = peers.start(nodes, "redis"), Destination(nodes)
-    source.call("ARSET", "array", 0, "x")
-    assert "type array cannot be restored" in destination.attempt("create", url(source)).stderr
-    recorder = Recorder(destination, url(source), *QUICK)
+    source, destination = peers.start(nodes, "redis", rdbchecksum="no"), Destination(nodes)
+    link = nodes.cutter(source)  # which makes a vector set look like a value of an unknown module
+    link.swap = {foreign.module_id("vectorset"): foreign.module_id(foreign.NAME), b"VADD": b"LADD"}
+    address = f"redis://127.0.0.1:{link.port}"
+    source.call("VADD", "set", "VALUES", 1, 1, "x")
+    warnings = destination.attempt("create", address).stderr
+    assert f"type {foreign.NAME} cannot be restored" in warnings
+    recorder = Recorder(destination, address, *QUICK)
     recorder.wait_stored()
-    source.call("ARSET", "array", 1, "y")
-    recorder.wait_logged('"ARSET" cannot be restored')
+    source.call("VADD", "set", "VALUES", 1, 1, "y")
+    recorder.wait_logged('"LADD" cannot be restored')

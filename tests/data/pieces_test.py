@@ -52,6 +52,9 @@ def add_divided_values(node: Node) -> None:
         client.call("XDEL", "{b}stream", *range(1, 3000, 2))
         client.pipeline([("XADD", "{b}blocks", i, "f", i, f"g{i % 3}", "") for i in range(1, 5000)])
         client.call("XDEL", "{b}blocks", 1, 100, 101, *range(200, 500), 4999)
+        client.call("ARMSET", "{b}array",
+                    *(word for i in range(20_000) for word in (i ** 4, i / 8)))
+        client.call("ARSEEK", "{b}array", 77)
         client.call("HSET", "{b}hash", *(word for i in range(9000) for word in (i, i)))
         client.call("HEXPIRE", "{b}hash", 3600, "FIELDS", 3000, *range(0, 9000, 3))
         client.call("EXPIRE", "{b}document", 3600)

@@ -174,11 +174,10 @@ def test_a_takeover_skips_modules_and_keeps_defragmentation_on(nodes: Nodes):
     old.redis.call("VADD", "vectors", "VALUES", 2, 1, 2, "a")
     old.redis.call("ARINSERT", "an-array", "a")
     try:
-        assert "array" in old.take_over("--yes", status=1)
-        old.redis.call("DEL", "an-array")
         assert "activedefrag" not in old.take_over("--yes")
         assert old.redis.call("CONFIG", "GET", "activedefrag")[1] == b"yes"
         assert old.redis.call("VCARD", "vectors") == 1
+        assert old.redis.call("ARGET", "an-array", 0) == b"a"
     finally:
         old.end()
 

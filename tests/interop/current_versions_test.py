@@ -1,8 +1,7 @@
 """The data of Redis 8.8 and Valkey 9.1, both ways: replicas, files, payloads and the relay."""
-import shutil
-
-from lib import peers
+from lib import foreign, peers
 from lib.digest import all_keys, content, first_difference
+from lib.fake import FakePrimary, Talk
 from lib.load import fill_current
 from lib.nodes import Node, Nodes, server_path
 from lib.relay import Relay
@@ -171,35 +170,34 @@ def test_the_relay_names_a_command_that_fails_on_its_target(nodes: Nodes):
         wait_until(lambda: 'RPUSH "taken": WRONGTYPE' in relay.log(), "the log names it", 30)
 
 
-@peers.needs("redis")
 def test_types_that_banyan_lacks_are_named_and_nothing_changes(nodes: Nodes):
-    theirs, ours = peers.start(nodes, "redis"), peers.start(nodes, "banyan")
-    theirs.call("ARINSERT", "an-array", "a", "b")
-    theirs.call("SAVE")
+    ours, snapshot = peers.start(nodes, "banyan"), foreign.snapshot_with(b"a-stranger")
     ours.call("SET", "mine", "kept")
-    assert "array" in ours.error_of("RESTORE", "k", 0, theirs.call("DUMP", "an-array"))
-    ours.call("REPLICAOF", theirs.host, theirs.port)
-    wait_until(lambda: "master_sync_error" in ours.info("replication"), "the snapshot is refused")
+    assert foreign.NAME in ours.error_of("RESTORE", "k", 0, foreign.PAYLOAD)
+
+    def send_snapshot(talk: Talk, _: int) -> None:
+        talk.until_psync()
+        talk.send(b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (b"a" * 40, len(snapshot), snapshot))
+        talk.wait_closed()
+    with FakePrimary(send_snapshot, 1) as theirs:
+        ours.call("REPLICAOF", "127.0.0.1", theirs.port)
+        wait_until(lambda: "master_sync_error" in ours.info("replication"), "it is refused")
     assert ours.call("GET", "mine") == b"kept"
     ours.stop()
-    shutil.copy(theirs.folder / "dump.rdb", ours.folder)
+    (ours.folder / "dump.rdb").write_bytes(snapshot)
     checked = run(program(), "rdb", ours.folder / "dump.rdb")[1]
     for said in (" ".join(ours.start_in_vain()), checked):
-        assert all(word in said for word in ("array", "an-array")), said
+        assert all(word in said for word in (foreign.NAME, "a-stranger")), said
 
 
-@peers.needs("redis")
 def test_a_file_with_such_a_type_is_called_intact_unless_it_is_damaged(nodes: Nodes):
-    theirs = peers.start(nodes, "redis")
-    theirs.call("ARINSERT", "an-array", "a", "b")
-    theirs.call("SAVE")
-    file = theirs.folder / "dump.rdb"
-    saved = file.read_bytes()
+    file, saved = nodes.folder / "dump.rdb", foreign.snapshot_with(b"a-stranger")
+    file.write_bytes(saved)
     for words in (["rdb"], ["rdb", "--fix"], ["aof"]):
         status, said = run(program(), *words, file)
         assert status == 1 and "is intact" in said and "--fix" not in said, said
         assert "ERROR" not in said and file.read_bytes() == saved, said
-    file.write_bytes(saved.replace(b"an-array", b"an-arrow"))
+    file.write_bytes(saved.replace(b"a-stranger", b"a-strangle"))
     status, said = run(program(), "rdb", file)
     assert status == 1 and "CRC error" in said and "is intact" not in said, said
 

@@ -204,6 +204,8 @@ def agree(command: Command | None, words: list[bytes], ours: Reply, theirs: Repl
         return ours.kind == theirs.kind and any(b"\0" in word for word in words)
     if name.startswith("xinfo") and peer != "redis":
         ours, theirs = without_lag(ours), without_lag(theirs)
+    if name == "arinfo":  # the fields after the first four describe each server's own layout
+        return shape(ours) == shape(theirs) and ours.value[:8] == theirs.value[:8]
     if name in BY_CLOCK:
         return alike(ours, theirs, CLOCK_TOLERANCE)
     if command.group == "geo" and alike(ours, theirs, COORDINATE_TOLERANCE):

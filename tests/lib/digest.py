@@ -50,6 +50,8 @@ def value_of(client: Client, key: bytes) -> tuple:
             return kind, [(name, client.call("VEMB", key, name, "RAW"),
                            client.call("VGETATTR", key, name))
                           for name in client.call("VRANGE", key, "-", "+")]
+        case "array":
+            return kind, client.call("ARSCAN", key, 0, 2 ** 64 - 2), client.call("ARNEXT", key)
     return kind, client.call("DUMP", key)
 
 

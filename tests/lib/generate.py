@@ -311,6 +311,13 @@ class Generator:
         return sign + (b"%d" % number if self.chance(0.3)
                        else b"%d-%d" % (number, self.random.randint(0, 3)))
 
+    def array_index(self) -> bytes:
+        """Mostly small, and sometimes where a slice or the range of an integer ends."""
+        if self.chance(0.1):
+            edge = self.random.choice((64, 4096, 2 ** 32, 2 ** 63, 2 ** 64 - 2))
+            return b"%d" % (edge + self.random.randint(-2, 2))
+        return self.random.choice((b"-", b"+")) if self.chance(0.03) else self.integer(0, 14)
+
     def payload(self) -> bytes:
         """What DUMP gave for some value, perhaps with a wrong byte."""
         if not self.payloads or self.chance(0.05):
@@ -339,11 +346,18 @@ BY_TYPE: dict[str, Make] = {
     "pattern": lambda g: g.random.choice((b"*", b"s*", b"*1", b"?tr[0-2]", b"[^a]*", b"\\*", b"")),
     "unix-time": lambda g: g.moment(AFTER_2100_S),
 }
+# Each is tried as a glob pattern and as a regular expression.
+ARRAY_PATTERNS = (b"f.*", b"?", b"[a-c]", b"^[^0-9]+$", b"\\d\\.\\d", b"FOO|b(a|e)r", b"o{2}",
+                  b"[[:digit:]]+e", b"[\\d]", b"\\<world", b"(a)\\1", b"(", b"a|b)",
+                  b"[a", b"a\\", b"")
 STREAM_ID, BOUND = Generator.stream_id, Generator.bound
 BY_GROUP: dict[str, dict[str, Make]] = {
     "sorted-set": dict.fromkeys(("min", "max", "start", "stop"), BOUND),
     "stream": dict.fromkeys(("id", "start", "end", "last-id", "lastid", "threshold",
                              "max-deleted-id", "lower-bound", "upper-bound"), STREAM_ID),
+    "array": {**dict.fromkeys(("index", "start", "end"), Generator.array_index),
+              "value": lambda g: g.real() if g.chance(0.3) else g.text(),
+              "pattern": lambda g: g.random.choice(ARRAY_PATTERNS)},
 }
 LONGITUDES = (b"13.361389", b"15.087269", b"0", b"-122.5", b"179.9", b"-180", b"181")
 # No circle reaches a pole: there Redis leaves members out.

@@ -51,6 +51,7 @@ KINDS = {
                       lambda mb: ("JSON.SET", KEY, "$", '{"rows":[]}')),
     "vectorset": Kind(1700, VECTOR),
     "trietype0": Kind(13_000, call("FT.SUGADD", "text", "math.random()")),
+    "array": Kind(14_000, call("ARINSERT", "text")),
 }
 
 

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "commands/arrays/families.h"
 #include "commands/collections/families.h"
 #include "commands/command_table.h"
 #include "commands/filters/families.h"
@@ -46,6 +47,10 @@ std::span<const commands::Family> data_families() {
                                       vector_commands::reading_commands(),
                                       vector_commands::similarity_commands(),
                                       suggestions::suggestion_commands(),
+                                      arrays::changing_commands(),
+                                      arrays::reading_commands(),
+                                      arrays::aggregating_commands(),
+                                      arrays::searching_commands(),
                                       commands::command_commands()};
   return families;
 }

@@ -50,6 +50,23 @@ void fill_stream(values::StreamValue& stream, std::size_t count) {
   }
 }
 
+void fill_sorted_set(values::Body& body, std::size_t count) {
+  encodings::MemberGatherer members({1, 2});
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string text = text_for(i);
+    members.add(text, members.hash(text), static_cast<double>(i % 1000) / 3);
+  }
+  values::SortedSet(body).assign(members, kLargeLimits);
+}
+
+arrays::Array large_array(std::size_t count) {
+  arrays::Array array;
+  for (std::size_t i = 0; i < count; ++i)
+    array.set(i * i, arrays::Cell::of(std::to_string(i) + std::string(i % 50, 'x')));
+  array.seek(7);
+  return array;
+}
+
 vector_sets::VectorSet large_vector_set(std::size_t count) {
   vector_sets::VectorSet set({.dimension = 8});
   for (std::size_t i = 0; i < count; ++i) {
@@ -85,14 +102,9 @@ OwnedEntry large_entry(Type type, std::size_t count = kLargeCount) {
         values::Set(body).add(values::SetMember::of(text), kLargeLimits);
       });
       break;
-    case Type::sorted_set: {
-      encodings::MemberGatherer members({1, 2});
-      each([&](Bytes text, std::size_t i) {
-        members.add(text, members.hash(text), static_cast<double>(i % 1000) / 3);
-      });
-      values::SortedSet(body).assign(members, kLargeLimits);
+    case Type::sorted_set:
+      fill_sorted_set(body, count);
       break;
-    }
     case Type::hash:
       each([&](Bytes text, std::size_t i) {
         values::Hash(body).set(text, text, kLargeLimits,
@@ -125,6 +137,9 @@ OwnedEntry large_entry(Type type, std::size_t count = kLargeCount) {
       each([&](Bytes text, std::size_t i) {
         values::SuggestionsBody::of(body).put({std::to_string(i), static_cast<float>(i), text});
       });
+      break;
+    case Type::array:
+      values::ArrayBody::assign(body, large_array(count));
       break;
     case Type::vector_set:
       values::VectorSetBody::assign(body, large_vector_set(count / 4));
@@ -267,7 +282,7 @@ TEST(ChecksumFormat, never_changes) {
     all += checksum_of(*large_entry(static_cast<Type>(type), 1000)).substr(0, 8) + " ";
   EXPECT_EQ(all,
             "e86557b8 bfd38aae 54a1dd85 60670e83 7e7fe364 3fee7d72 b62d2471 e8079ad5 d92f693e "
-            "a945268d dff7c5b3 af62e253 639ded41 ");
+            "a945268d dff7c5b3 af62e253 639ded41 3bd6eff9 ");
 }
 
 TEST(StringParts, unpack_matches_that_reach_into_earlier_parts) {

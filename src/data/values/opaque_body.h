@@ -4,6 +4,7 @@
 // Threads   The thread that holds the lock of the entry's partition.
 #pragma once
 
+#include "data/arrays/recipe.h"
 #include "data/documents/recipe.h"
 #include "data/sketches/dump_chunks.h"
 #include "data/sketches/saved_form.h"
@@ -48,6 +49,8 @@ struct ClassOf<Type::suggestions>
     : OpaqueClass<suggestions::Suggestions, suggestions::suggestions_loader, 1> {
   static constexpr std::uint64_t kNewestVersion = 2;
 };
+template <>
+struct ClassOf<Type::array> : OpaqueClass<arrays::Array, arrays::array_loader, 0> {};
 
 template <Type kOpaqueType>
 class OpaqueBody : public ClassOf<kOpaqueType> {
@@ -83,6 +86,7 @@ decltype(auto) with_opaque(Type type, const Fn& fn) {
   return fn(OpaqueBody<kOpaqueTypes[kAt]>());
 }
 
+using ArrayBody = OpaqueBody<Type::array>;
 using BloomBody = OpaqueBody<Type::bloom_filter>;
 using CuckooBody = OpaqueBody<Type::cuckoo_filter>;
 using SketchBody = OpaqueBody<Type::count_min_sketch>;

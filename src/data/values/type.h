@@ -30,7 +30,8 @@ enum class Type : std::uint8_t {
   top_k,
   document,
   vector_set,
-  suggestions
+  suggestions,
+  array
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -114,6 +115,17 @@ constexpr TypeDescription describe(Type type) {
               .plural = "suggestions",
               .summary_command = "FT.SUGLEN",
               .newer_commands = "ft.sug"};
+    case Type::array:
+      return {.name = "array",
+              .command = "ARSET",
+              .capability = "banyan-arrays",
+              .plural = "arrays",
+              .is_in_redis_8 = true,
+              .rdb_type = 28,
+              .encoding = "sliced-array",
+              .summary_command = "ARINFO",
+              .size_field = "count",
+              .newer_commands = "ar"};
   }
   return {nullptr};
 }

@@ -65,6 +65,8 @@ TEST_F(ReplicaLinkTest, sends_the_whole_handshake_in_the_order_of_redis) {
                                              "capa",
                                              "banyan-suggestions",
                                              "capa",
+                                             "banyan-arrays",
+                                             "capa",
                                              "banyan-exact-vectors",
                                              "capa",
                                              "rdb-14",
