@@ -41,6 +41,8 @@ constexpr Special kSubnets = {
     .lines = [](const Settings& s, std::string_view) { return to_lines(kQuotedSubnets, s); },
     .values = "subnets"};
 
+constexpr std::string_view kNoArrayTuning =
+    "No effect: the layout of an array follows from its indices alone.";
 constexpr std::string_view kNoTemplates = "No effect: each hash stores its own field names.";
 constexpr std::string_view kNoBackup =
     "No effect: Banyan has no command BACKUP. Use banyan-backup.";
@@ -56,11 +58,11 @@ constexpr Setting kUnusedTable[] = {
         integer<InUnused<&Unused::aof_load_corrupt_tail_max_size>>(0, kInt64Max, Notation::memory),
         "No effect: the server refuses to load a corrupt file. Use banyan-check to repair it."),
     unused("array-slice-size", integer<InUnused<&Unused::array_slice_size>>(0, kInt64Max),
-           "No effect: Banyan has no array data type."),
+           kNoArrayTuning),
     unused("array-sparse-kmax", integer<InUnused<&Unused::array_sparse_kmax>>(0, kInt64Max),
-           "No effect: Banyan has no array data type."),
+           kNoArrayTuning),
     unused("array-sparse-kmin", integer<InUnused<&Unused::array_sparse_kmin>>(0, kInt64Max),
-           "No effect: Banyan has no array data type."),
+           kNoArrayTuning),
     unused("vset-force-single-threaded-execution",
            boolean<InUnused<&Unused::vset_force_single_threaded_execution>>(),
            "No effect: the worker that receives a command on a vector set runs it."),

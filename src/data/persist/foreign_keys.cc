@@ -10,7 +10,6 @@ namespace banyan::persist {
 
 std::optional<std::string> foreign_type(RdbType type, Bytes payload) {
   if (opaque_type_of(type, payload)) return std::nullopt;
-  if (type == RdbType::array) return "array";
   if (type == RdbType::valkey_path_hash) return "pathhash";
   if (type != RdbType::module_2) return std::nullopt;
   const Result<std::uint64_t> id = RdbReader(payload).length();
