@@ -161,13 +161,14 @@ constexpr CommandSpec kTable[] = {
     about({"xread", "5.0.0", "O(N), N being the number of entries returned.",
            "Returns the entries of streams that follow the given IDs, and can block until some "
            "arrive.",
-           "[COUNT count] [BLOCK milliseconds] <streams: STREAMS key... id...>", at_least(4),
-           kReadNow, streams_from(1), xread}),
+           "[COUNT count] [MAXCOUNT maxcount:integer] [MAXSIZE maxsize:integer] "
+           "[BLOCK milliseconds] <streams: STREAMS key... id...>",
+           at_least(4), kReadNow, streams_from(1), xread}),
     about({"xreadgroup", "5.0.0", "O(N), N being the number of entries returned.",
            "Delivers to a consumer the entries that its group has not received yet, or the "
            "consumer's own pending entries.",
-           "<group-block: GROUP group consumer> [COUNT count] [BLOCK milliseconds] [CLAIM "
-           "min-idle-time] [NOACK] "
+           "<group-block: GROUP group consumer> [COUNT count] [MAXCOUNT maxcount:integer] "
+           "[MAXSIZE maxsize:integer] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] "
            "<streams: STREAMS key... id...>",
            at_least(7), kTakeNow, streams_from(4), xreadgroup}),
     about({"xrevrange", "5.0.0", "O(N), N being the number of entries returned.",

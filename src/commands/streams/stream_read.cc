@@ -24,8 +24,10 @@ using values::StreamValue;
 using values::Type;
 
 struct ReadOptions {
-  std::optional<UnixMs> deadline;  // BLOCK
-  std::uint64_t count = 0;         // of each stream at most; 0: no limit
+  std::optional<UnixMs> deadline;          // BLOCK
+  std::uint64_t count = 0;                 // of each stream at most; 0: no limit
+  std::uint64_t total_count = UINT64_MAX;  // MAXCOUNT
+  std::uint64_t total_bytes = UINT64_MAX;  // MAXSIZE
   bool no_ack = false;
   std::optional<std::int64_t> claim_idle_ms;  // CLAIM
   std::optional<Bytes> group;
@@ -43,6 +45,12 @@ std::unexpected<Error> needs_xreadgroup(std::string_view option) {
               " option is only supported by XREADGROUP. You called XREAD instead.");
 }
 
+Result<std::uint64_t> parse_total(const Call& call, std::size_t i, std::string_view option) {
+  TRY(const std::int64_t total, call.int_arg(i));
+  if (total <= 0) return fail(std::string(option) + " must be a positive integer");
+  return static_cast<std::uint64_t>(total);
+}
+
 // The option at word `i`; `i` moves to its last word.
 Result<> parse_read_option(const Call& call, bool for_group, std::size_t& i, ReadOptions& options) {
   const std::size_t more = call.size() - i - 1;
@@ -54,6 +62,10 @@ Result<> parse_read_option(const Call& call, bool for_group, std::size_t& i, Rea
   } else if (call.is(i, "COUNT") && more >= 1) {
     TRY(const std::int64_t count, call.int_arg(++i));
     options.count = count < 0 ? 0 : static_cast<std::uint64_t>(count);
+  } else if (call.is(i, "MAXCOUNT") && more >= 1) {
+    TRY(options.total_count, parse_total(call, ++i, "MAXCOUNT"));
+  } else if (call.is(i, "MAXSIZE") && more >= 1) {
+    TRY(options.total_bytes, parse_total(call, ++i, "MAXSIZE"));
   } else if (call.is(i, "GROUP") && more >= 2) {
     if (!for_group) return needs_xreadgroup("GROUP");
     options.group = call.arg(i + 1);
@@ -89,6 +101,8 @@ Result<ReadOptions> parse_read(const Call& call, bool for_group) {
   }
   if (options.first_key == 0) return fail(Errc::syntax);
   if (for_group && !options.group) return fail("Missing GROUP option for XREADGROUP");
+  if (options.total_count < options.count)
+    return fail("MAXCOUNT must be greater than or equal to COUNT");
   // An option's value that reads STREAMS makes others look for the keys elsewhere: what is locked
   // are not the streams then.
   if (call.keys.size() != options.streams ||
@@ -97,10 +111,11 @@ Result<ReadOptions> parse_read(const Call& call, bool for_group) {
   return options;
 }
 
-// Counts the streams that have something, and makes the reply of those.
+// Counts the streams that have something and their entries, and makes the reply of those.
 class StreamsReply {
  public:
-  explicit StreamsReply(Call& call) : call_(call) {}
+  StreamsReply(Call& call, const ReadOptions& options)
+      : call_(call), options_(options), bytes_before_(call.reply.output().size()) {}
 
   // In front of a stream's entries.
   void add(Bytes key) {
@@ -108,6 +123,22 @@ class StreamsReply {
       aggregate_ = is_resp3() ? call_.reply.begin_map() : call_.reply.begin_array();
     if (!is_resp3()) call_.reply.array(2);
     call_.reply.bulk(key);
+    entries_of_stream_ = 0;
+  }
+  void count_entry() {
+    ++entries_;
+    ++entries_of_stream_;
+  }
+  std::size_t entries_of_stream() const { return entries_of_stream_; }
+  // Whether MAXCOUNT or MAXSIZE has been reached. As in Redis, the entry that reaches the size is
+  // still sent, and the headers of the aggregates that have not ended do not count.
+  bool is_full() const {
+    return entries_ >= options_.total_count ||
+           (entries_ != 0 && call_.reply.output().size() - bytes_before_ >= options_.total_bytes);
+  }
+  // Whether the current stream may have another entry.
+  bool has_room() const {
+    return (options_.count == 0 || entries_of_stream_ < options_.count) && !is_full();
   }
   // False when there is none, and then there is no reply.
   bool end() {
@@ -121,7 +152,9 @@ class StreamsReply {
   bool is_resp3() const { return call_.reply.protocol() == resp::Protocol::resp3; }
 
   Call& call_;
-  std::size_t count_ = 0;
+  const ReadOptions& options_;
+  const std::size_t bytes_before_;
+  std::size_t count_ = 0, entries_ = 0, entries_of_stream_ = 0;
   resp::ReplyWriter::Deferred aggregate_{};
 };
 
@@ -169,8 +202,8 @@ std::vector<std::string> words_while_waiting(const Call& call, const ReadOptions
 Result<> xread(Call& call) {
   TRY(const ReadOptions options, parse_read(call, false));
   TRY(const std::vector<StreamId> ids, read_behind_ids(call, options));
-  StreamsReply reply(call);
-  for (std::size_t i = 0; i < options.streams; ++i) {
+  StreamsReply reply(call, options);
+  for (std::size_t i = 0; i < options.streams && !reply.is_full(); ++i) {
     const Entry* entry = call.db.peek(call.key(i));
     const auto from = ids[i].next();
     if (entry == nullptr || !from) continue;
@@ -178,7 +211,10 @@ Result<> xread(Call& call) {
     if (stream.size() == 0 || stream.last_live_id() < *from) continue;
     reply.add(call.key(i).text);
     StreamReader reader(stream, *from, kStreamIdMax);
-    reply_entries(call, reader, options.count);
+    const auto array = call.reply.begin_array();
+    for (; reply.has_room() && reader.next(); reply.count_entry())
+      reply_entry(call, reader.entry());
+    call.reply.end_array(array, reply.entries_of_stream());
   }
   if (reply.end()) return {};
   if (options.deadline)
@@ -224,13 +260,12 @@ Result<GroupRead> open_group(Call& call, const ReadOptions& options, std::size_t
 
 // An entry of the history that is gone from the stream has no fields.
 void reply_history(Call& call, const GroupRead& read, const StreamConsumer& consumer,
-                   std::uint64_t count_max) {
+                   StreamsReply& reply) {
   const auto array = call.reply.begin_array();
   const auto& ids = consumer.pending;
   const auto from = read.history->next();
-  std::size_t count = 0;
-  for (auto at = from ? ids.lower_bound(*from) : ids.end();
-       !ids.is_end(at) && (count_max == 0 || count < count_max); at = ids.next(at)) {
+  for (auto at = from ? ids.lower_bound(*from) : ids.end(); !ids.is_end(at) && reply.has_room();
+       at = ids.next(at)) {
     const StreamId id = ids.at(at);
     if (reply_entry_with_id(call, read.stream, id)) {
       StreamPending* pending = read.group.find_pending(id);
@@ -241,9 +276,9 @@ void reply_history(Call& call, const GroupRead& read, const StreamConsumer& cons
       reply_id(call, id);
       call.reply.null_array();
     }
-    ++count;
+    reply.count_entry();
   }
-  call.reply.end_array(array, count);
+  call.reply.end_array(array, reply.entries_of_stream());
 }
 
 const StreamPending& deliver(Call& call, const GroupRead& read, StreamConsumer& consumer,
@@ -285,7 +320,7 @@ std::vector<StreamId> idle_entries(const Call& call, const GroupRead& read,
       break;
     }
     if (read.stream.contains(id)) ids.push_back(id);
-    if (options.count != 0 && ids.size() == options.count) break;
+    if (ids.size() == (options.count != 0 ? options.count : options.total_count)) break;
   }
   return ids;
 }
@@ -311,10 +346,10 @@ std::optional<StreamId> first_late(const Call& call, const GroupRead& read) {
   return std::nullopt;
 }
 
-std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& options,
-                       StreamConsumer& consumer, std::size_t count) {
+void reply_late(Call& call, const GroupRead& read, const ReadOptions& options,
+                StreamConsumer& consumer, StreamsReply& reply) {
   PendingLog log(call, read.name, read.group);
-  for (; options.count == 0 || count < options.count; ++count) {
+  for (; reply.has_room(); reply.count_entry()) {
     const std::optional<StreamId> id = first_late(call, read);
     if (!id || consumer.name == kLateConsumer) break;
     reply_delivery_of(call, read, options, *id, nullptr);
@@ -324,27 +359,26 @@ std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& opt
     log.acknowledge(*id);
   }
   log.flush();
-  return count;
 }
 
 void reply_new(Call& call, const GroupRead& read, const ReadOptions& options,
-               StreamConsumer& consumer, std::span<const StreamId> idle) {
+               StreamConsumer& consumer, std::span<const StreamId> idle, StreamsReply& reply) {
   const auto array = call.reply.begin_array();
   PendingLog log(call, read.name, read.group);
-  for (const StreamId id : idle) log.claim(reply_idle(call, read, options, consumer, id));
+  for (std::size_t i = 0; i < idle.size() && reply.has_room(); ++i, reply.count_entry())
+    log.claim(reply_idle(call, read, options, consumer, idle[i]));
   log.flush();
-  std::size_t count = reply_late(call, read, options, consumer, idle.size());
+  reply_late(call, read, options, consumer, reply);
   StreamReader reader(read.stream, read.group.last_id.next().value_or(kStreamIdMax), kStreamIdMax);
-  while ((options.count == 0 || count < options.count) && reader.next() &&
-         reader.entry().id > read.group.last_id) {
+  while (reply.has_room() && reader.next() && reader.entry().id > read.group.last_id) {
     const StreamId id = reader.entry().id;
     read.stream.note_delivery(read.group, id);
     reply_delivery(call, options, reader.entry(), nullptr);
     if (!options.no_ack) log.claim(deliver(call, read, consumer, id));
-    ++count;
+    reply.count_entry();
   }
   log.flush();
-  call.reply.end_array(array, count);
+  call.reply.end_array(array, reply.entries_of_stream());
   // The claims say where the group is, but not how many entries it has read.
   log_group_id(call, read.name, read.group);
 }
@@ -359,21 +393,22 @@ Result<> xreadgroup(Call& call) {
     reads.push_back(read);
   }
   call.effects().nothing();  // but for what is logged below
-  StreamsReply reply(call);
+  StreamsReply reply(call, options);
   // An entry that is delivered from now on cannot be claimed earlier.
   constexpr std::int64_t kRetryMsMin = 100, kRetryMsMax = 1000;
   UnixMs retry_at =
       call.now() + std::clamp(options.claim_idle_ms.value_or(0), kRetryMsMin, kRetryMsMax);
   for (const GroupRead& read : reads) {
+    if (reply.is_full()) break;
     const std::vector<StreamId> idle = idle_entries(call, read, options, retry_at);
     StreamConsumer& consumer = seen_consumer(call, read.name, read.group, options.consumer);
     if (read.history) {
       reply.add(read.name.key.text);
-      reply_history(call, read, consumer, options.count);
+      reply_history(call, read, consumer, reply);
     } else if ((read.stream.size() > 0 && read.stream.last_live_id() > read.group.last_id) ||
                !idle.empty() || first_late(call, read)) {
       reply.add(read.name.key.text);
-      reply_new(call, read, options, consumer, idle);
+      reply_new(call, read, options, consumer, idle, reply);
     }
   }
   if (reply.end()) return {};
