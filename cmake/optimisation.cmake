@@ -26,7 +26,7 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library 
 
 # banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
 function(banyan_optimise folder)
-  if(folder STREQUAL "data/vector_sets")  # a replica on another processor must round in the same way
+  if(folder MATCHES "^data/vector_sets$|/t_digests$")  # a replica on another processor must round in the same way
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -ffp-contract=off)
     set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
   endif()

@@ -1,8 +1,9 @@
-// Properties: any bytes load as a filter or are refused; what has loaded answers, takes items, and
-// comes back the same when it is written, in pieces of any size.
+// Properties: any bytes load as a filter or a t-digest, or are refused; what has loaded answers,
+// takes items, and comes back the same when it is written, in pieces of any size.
 //
 // The first byte chooses the type and the version of its encoding. The bytes behind it are
 // operands, to which the opcodes are added: few random bytes would have them in the right places.
+#include <cmath>
 #include <cstdint>
 #include <string>
 
@@ -53,6 +54,15 @@ std::string operands(Bytes text) {
   return out;
 }
 
+void use_digest(t_digests::TDigest& digest) {
+  if (digest.has_room_for(1)) digest.add(0.5);
+  const t_digests::Distribution& all = digest.distribution();
+  const double median = all.value_at(all.total() / 2), position = all.position_of(median);
+  CHECK(median >= digest.figures().min && median <= digest.figures().max);
+  CHECK(position >= 0 && position <= all.total());
+  CHECK(std::isfinite(all.trimmed_mean(0.1, 0.9)));
+}
+
 void use(store::Entry& entry) {
   const Bytes item = "item";
   if (entry.type() == Type::bloom_filter) {
@@ -67,6 +77,8 @@ void use(store::Entry& entry) {
   } else if (entry.type() == Type::count_min_sketch) {
     sketches::CountMinSketch& sketch = values::SketchBody::of(entry.body());
     CHECK(sketch.add(item, 3) == sketch.estimate(item));
+  } else if (entry.type() == Type::t_digest) {
+    use_digest(values::OpaqueBody<Type::t_digest>::of(entry.body()));
   } else {
     sketches::TopK& top = values::TopKBody::of(entry.body());
     top.add(item, 3);
@@ -102,7 +114,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Bytes input(reinterpret_cast<const char*>(data) + 1, size - 1);
   constexpr Type kTypes[] = {Type::bloom_filter, Type::cuckoo_filter, Type::count_min_sketch,
                              Type::top_k};
-  const std::uint64_t id = module_id(values::name_of(kTypes[data[0] % 4]), data[0] / 4 % 6);
+  const std::uint64_t id = data[0] >= 240
+                               ? module_id(values::name_of(Type::t_digest), 0)
+                               : module_id(values::name_of(kTypes[data[0] % 4]), data[0] / 4 % 6);
   load_and_use(id, input);
   load_and_use(id, operands(input));
   (void)sketches::bloom_of_header(input);

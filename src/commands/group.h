@@ -31,11 +31,13 @@ enum class Group : std::uint8_t {
   search,
   vector_set,
   array,
+  t_digest,
 };
 
 // These groups are also ACL categories, under the same names. The categories of Redis 7 have their
 // own rules in command_names.cc.
-inline constexpr Group kCategoryGroups[] = {Group::json, Group::search, Group::array};
+inline constexpr Group kCategoryGroups[] = {Group::json, Group::search, Group::array,
+                                            Group::t_digest};
 
 constexpr std::string_view name_of(Group group) {
   switch (group) {
@@ -83,6 +85,8 @@ constexpr std::string_view name_of(Group group) {
       return "vector-set";
     case Group::array:
       return "array";
+    case Group::t_digest:
+      return "tdigest";
   }
   return "generic";
 }

@@ -56,10 +56,10 @@ KINDS = {
 
 
 def type_names() -> set[str]:
-    """Returns the names of all types that the server has."""
+    """Returns the names of the types whose values can be heavy. A t-digest has at most 2 MB."""
     source = Path(__file__).resolve().parents[2] / "src/data/values/type.h"
-    pattern = r'return (?:\{|\{\.name = |describe_filter\()"([^"]+)"'
-    return set(re.findall(pattern, source.read_text()))
+    return set(re.findall(r'return (?:\{|\{\.name = |describe_filter\()"([^"]+)"',
+                          source.read_text())) - {"TDIS-TYPE"}
 
 
 def fill(node: Node, kind: Kind, megabytes: int) -> None:

@@ -29,6 +29,7 @@ MAKERS: dict[str, list[tuple]] = {
     "cf": [("CF.ADD", "a")],
     "cms": [("CMS.INITBYDIM", 20, 2), ("CMS.INCRBY", "a", 1)],
     "topk": [("TOPK.RESERVE", 3), ("TOPK.ADD", "a")],
+    "tdigest": [("TDIGEST.CREATE",), ("TDIGEST.ADD", 1, 2)],
 }
 
 

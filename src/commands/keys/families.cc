@@ -10,6 +10,7 @@
 #include "commands/streams/families.h"
 #include "commands/strings/families.h"
 #include "commands/suggestions/families.h"
+#include "commands/t_digests/families.h"
 #include "commands/vector_sets/families.h"
 
 namespace banyan::keys {
@@ -47,6 +48,7 @@ std::span<const commands::Family> data_families() {
                                       vector_commands::reading_commands(),
                                       vector_commands::similarity_commands(),
                                       suggestions::suggestion_commands(),
+                                      t_digests::t_digest_commands(),
                                       arrays::changing_commands(),
                                       arrays::reading_commands(),
                                       arrays::aggregating_commands(),

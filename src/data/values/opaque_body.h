@@ -9,6 +9,7 @@
 #include "data/sketches/dump_chunks.h"
 #include "data/sketches/saved_form.h"
 #include "data/suggestions/recipe.h"
+#include "data/t_digests/t_digest.h"
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
@@ -49,6 +50,8 @@ struct ClassOf<Type::suggestions>
     : OpaqueClass<suggestions::Suggestions, suggestions::suggestions_loader, 1> {
   static constexpr std::uint64_t kNewestVersion = 2;
 };
+template <>
+struct ClassOf<Type::t_digest> : OpaqueClass<t_digests::TDigest, t_digests::t_digest_loader, 0> {};
 template <>
 struct ClassOf<Type::array> : OpaqueClass<arrays::Array, arrays::array_loader, 0> {};
 

@@ -31,7 +31,8 @@ enum class Type : std::uint8_t {
   document,
   vector_set,
   suggestions,
-  array
+  array,
+  t_digest
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -115,6 +116,15 @@ constexpr TypeDescription describe(Type type) {
               .plural = "suggestions",
               .summary_command = "FT.SUGLEN",
               .newer_commands = "ft.sug"};
+    case Type::t_digest:
+      return {.name = "TDIS-TYPE",
+              .command = "TDIGEST.ADD",
+              .capability = "banyan-t-digests",
+              .plural = "t-digests",
+              .module = "bf",
+              .summary_command = "TDIGEST.INFO",
+              .size_field = "Observations",
+              .newer_commands = "tdigest."};
     case Type::array:
       return {.name = "array",
               .command = "ARSET",
