@@ -74,7 +74,9 @@ bool passes(const CommandSpec& spec, Filter filter, Bytes text) {
       return true;
     case Filter::module_name: {
       const resp::Module* const found = resp::find_module(text);
-      return found != nullptr && in_category(spec, found->category);
+      return found != nullptr && std::ranges::any_of(split_list(found->categories), [&](Bytes its) {
+               return in_category(spec, its);
+             });
     }
     case Filter::category:
       return in_category(spec, text);

@@ -16,11 +16,15 @@ namespace banyan::resp {
 struct Module {
   Bytes name;
   int version = 0;
-  Bytes category;  // the ACL category of its commands
+  Bytes categories;  // the ACL categories of its commands, separated by commas
 };
 
-// Clients detect features by this list. It omits RedisBloom, because Banyan lacks its t-digests.
-inline constexpr Module kModules[] = {{"ReJSON", 80800, "json"}, {"search", 80800, "search"}};
+// Clients detect features by this list.
+inline constexpr Module kModules[] = {
+    {"ReJSON", 80800, "json"},
+    {"search", 80800, "search"},
+    {"bf", 80800, "bloom,cuckoo,cms,topk,tdigest"},
+};
 
 inline const Module* find_module(Bytes name) {
   for (const Module& its : kModules)

@@ -17,3 +17,5 @@ def test_the_lines_of_built_in_modules_are_accepted_and_kept(nodes: Nodes):
     assert "Error loading" in node.error_of("MODULE", "LOAD", "/rejson/other.so")
     assert "built in" in node.error_of("MODULE", "UNLOAD", "ReJSON")
     assert b"json.set" in node.call("COMMAND", "LIST", "FILTERBY", "MODULE", "ReJSON")
+    names = node.call("COMMAND", "LIST", "FILTERBY", "MODULE", "bf")
+    assert {name.split(b".")[0] for name in names} == {b"bf", b"cf", b"cms", b"topk", b"tdigest"}
