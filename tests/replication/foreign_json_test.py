@@ -89,6 +89,11 @@ def test_a_filter_that_doubles_would_decide_differently_stops_the_replica(nodes:
     assert follow(nodes.banyan(), "redis", creation + encode(*words_of("DEL $.l[?(@>1.5)]"))) == ""
 
 
+def test_a_filter_with_the_expressions_of_redis_8_10_stops_the_replica(nodes: Nodes):
+    deletion = encode("JSON.DEL", "k", "$.l[?@ in [1,2]]")
+    assert "may evaluate the expressions" in follow(nodes.banyan(), "redis", deletion)
+
+
 def test_a_transaction_may_set_the_root_if_it_also_sets_the_expiry(nodes: Nodes):
     replica = nodes.banyan(threads=2)
     for key, is_refused in (("k", False), ("other", True)):

@@ -51,6 +51,29 @@ struct JsonChange : testing::Test, commands::SiteRules {
   commands::Harness primary{keys::data_families()}, replica{keys::data_families()};
 };
 
+// Replicas of version 0.4.0 cannot parse these paths.
+TEST_F(JsonChange, no_expression_gets_into_the_log) {
+  const std::string path = "$[?!(@.length() in [5])]";
+  const Words writes[] = {{"JSON.SET", "k", path, "1"},
+                          {"JSON.MSET", "k", path, "1"},
+                          {"JSON.MERGE", "k", path, "1"},
+                          {"JSON.DEL", "k", path},
+                          {"JSON.CLEAR", "k", path},
+                          {"JSON.TOGGLE", "k", path},
+                          {"JSON.NUMINCRBY", "k", path, "1"},
+                          {"JSON.STRAPPEND", "k", path, "\"x\""},
+                          {"JSON.ARRAPPEND", "k", path, "1"},
+                          {"JSON.ARRPOP", "k", path},
+                          {"JSON.ARRTRIM", "k", path, "0", "0"},
+                          {"JSON.SET", "k", "($[0])", "2"}};
+  for (const Words& words : writes) {
+    write({"JSON.SET", "k", "$", R"([1,true,"s",[1,2],"fifth"])"});
+    EXPECT_FALSE(write(words).contains('(')) << words[0];
+    expect_same("k");
+  }
+  EXPECT_EQ(ask({"JSON.SET", "k", "($)", "1"})[0], '-');
+}
+
 TEST_F(JsonChange, every_write_logs_in_proportion_to_the_value_that_it_changes) {
   const std::string key(1000, 'k'), name(300, 'n'), path = "$." + name + "[*]";
   const std::pair<Bytes, Words> writes[] = {{"1", {"JSON.NUMINCRBY", key, path, "0.1"}},

@@ -218,6 +218,8 @@ Result<bool> check_entry(const store::Entry& entry, Author author, Bytes verb,
       verb, words.subspan(has_path ? 2 : 1), DocumentBody::of(entry.body()), path, {}};
   if (write.arguments.empty() && (write.calculates() || verb == "arrtrim" || verb == "strappend"))
     return false;
+  if (path.uses_newer_syntax)
+    return differs("the other server may evaluate the expressions of this filter differently");
   Selector selector(write.root);
   json_path::Trails trails;
   TRY(write.targets, selector.locate(path.segments, trails));

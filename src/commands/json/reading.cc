@@ -9,6 +9,12 @@ namespace banyan::json_commands {
 
 namespace {
 
+using json_path::Term;
+
+Result<Path> parse_query(Bytes text) {
+  return json_path::parse_path(text, json_path::Projections::accepted);
+}
+
 struct GetRequest {
   documents::Layout layout;
   Format format = Format::string;
@@ -41,14 +47,15 @@ Result<GetRequest> read_get_request(const Call& call) {
 }
 
 // A legacy path gives only its first match.
-Result<Matches> select_for_reply(Value root, const Path& path) {
-  TRY(Matches matches, Selector(root).select(path.segments));
+Result<Term> select_for_reply(Value root, const Path& path) {
+  TRY(Term term, Selector(root).evaluate(path));
+  Matches& matches = term.values;
   if (path.is_legacy && matches.size() > 1) matches.resize(1);
   if (matches.size() > 1) {
     std::size_t room = bytes_allowed(root);
     TRY_DO(claim_room(room, matches));
   }
-  return matches;
+  return term;
 }
 
 Result<> get_plainly(Call& call, Value root, Bytes text) {
@@ -57,10 +64,10 @@ Result<> get_plainly(Call& call, Value root, Bytes text) {
     reply_text(call.reply, {&whole, 1}, text == "$");
     return {};
   }
-  TRY(const Path path, json_path::parse_path(text));
-  TRY(const Matches matches, select_for_reply(root, path));
-  if (path.is_legacy && matches.empty()) return no_such_path();
-  reply_text(call.reply, matches, !path.is_legacy);
+  TRY(const Path path, parse_query(text));
+  TRY(const Term found, select_for_reply(root, path));
+  if (path.is_legacy && found.values.empty()) return no_such_path();
+  reply_text(call.reply, found.values, !path.is_legacy);
   return {};
 }
 
@@ -71,10 +78,11 @@ Result<> reply_written(Call& call, const documents::LayoutWriter& writer) {
 }
 
 Result<> get_expanded(Call& call, Value root, const GetRequest& request,
-                      std::span<const Matches> found) {
+                      std::span<const Term> found) {
   std::size_t room = bytes_allowed(root);
   call.reply.array(found.size());
-  for (const Matches& matches : found) {
+  for (const Term& term : found) {
+    const Matches& matches = term.values;
     TRY_DO(claim_room(room, matches));
     call.reply.array(matches.size());
     for (const Match& match : matches) {
@@ -103,12 +111,14 @@ void write_array(documents::LayoutWriter& writer, const Matches& matches) {
 // Several paths give an object with a member for each. One JSONPath makes all results arrays.
 Result<> get_with_options(Call& call, Value root, const GetRequest& request) {
   Selector selector(root);
-  std::vector<Matches> found;
+  std::vector<Term> found;
+  std::vector<Path> projections;  // their results may point into them
   bool is_legacy = true;
   for (const Bytes text : request.paths) {
-    TRY(const Path path, json_path::parse_path(text));
-    TRY(found.emplace_back(), selector.select(path.segments));
+    TRY(Path path, parse_query(text));
+    TRY(found.emplace_back(), selector.evaluate(path));
     is_legacy &= path.is_legacy;
+    if (path.projection != nullptr) projections.push_back(std::move(path));
   }
   if (request.format != Format::string) return get_expanded(call, root, request, found);
   documents::LayoutWriter writer(request.layout, bytes_allowed(root));
@@ -116,10 +126,10 @@ Result<> get_with_options(Call& call, Value root, const GetRequest& request) {
   std::string room;
   if (found.size() > 1) writer.open('{');
   for (std::size_t i = 0; i < found.size(); ++i) {
-    if (is_legacy && found[i].empty()) return no_such_path();
+    if (is_legacy && found[i].values.empty()) return no_such_path();
     if (!seen.insert(request.paths[i]).second) continue;
     if (found.size() > 1) writer.begin_item(documents::spell(request.paths[i], room));
-    is_legacy ? writer.write(found[i][0].value) : write_array(writer, found[i]);
+    is_legacy ? writer.write(found[i].values[0].value) : write_array(writer, found[i].values);
   }
   if (found.size() > 1) writer.close('}');
   return reply_written(call, writer);
@@ -138,7 +148,7 @@ Result<> json_get(Call& call) {
 }
 
 Result<> json_mget(Call& call) {
-  TRY(const Path path, path_arg(call, call.size() - 1));
+  TRY(const Path path, parse_query(call.words.back()));
   call.reply.array(call.keys.size());
   for (const store::Key& key : call.keys) {
     const store::Entry* const entry = call.db.find(key);
@@ -146,9 +156,11 @@ Result<> json_mget(Call& call) {
       call.reply.null();
       continue;
     }
-    TRY(const Matches matches, select_for_reply(DocumentBody::of(entry->body()), path));
-    path.is_legacy&& matches.empty() ? call.reply.null()
-                                     : reply_text(call.reply, matches, !path.is_legacy);
+    TRY(const Term found, select_for_reply(DocumentBody::of(entry->body()), path));
+    if (path.is_legacy && found.values.empty())
+      call.reply.null();
+    else
+      reply_text(call.reply, found.values, !path.is_legacy);
   }
   return {};
 }
@@ -167,12 +179,13 @@ void reply_nested(resp::ReplyWriter& reply, Value value) {
 
 Result<> json_resp(Call& call) {
   TRY(const Value root, find_document(call));
-  TRY(const Path path, path_arg(call, 2));
+  TRY(const Path path, parse_query(call.size() > 2 ? call.arg(2) : "."));
   if (!root) {
     call.reply.null();
     return {};
   }
-  TRY(const Matches matches, select_for_reply(root, path));
+  TRY(const Term found, select_for_reply(root, path));
+  const Matches& matches = found.values;
   if (path.is_legacy && matches.empty()) return no_such_path();
   if (!path.is_legacy) call.reply.array(matches.size());
   for (const Match& match : matches) reply_nested(call.reply, match.value);

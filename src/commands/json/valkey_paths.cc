@@ -58,8 +58,8 @@ bool is_tested_alike(const Condition& test, Value element) {
   const Value right = test.right.constant.root();
   if (!right) return false;
   // There, values of different kinds are neither equal nor unequal.
-  if (!left || left.kind() != right.kind()) return test.kind != unequal;
-  if (left.is(Kind::null)) return test.kind == equal || test.kind == unequal;
+  if (!left || left.kind() != right.kind()) return !test.is_negated;
+  if (left.is(Kind::null)) return test.kind == equal;
   return left.is_int64() || !left.is_integer();
 }
 

@@ -1,9 +1,10 @@
-// Path: a parsed JSONPath, in the dialect of RedisJSON 8.8.
+// Path: a parsed JSONPath, in the dialect of RedisJSON 8.10.
 //
 // Vocabulary   A path is *legacy* unless it is "$" or begins with "$." or "$[". That changes the
 //              shape of replies, but not what it matches. A path is a sequence of *segments*, each
 //              of which leads from a value to some of its children. It is *static* if each segment
-//              is one name or one index.
+//              is one name or one index. A *projection* is an expression that computes values,
+//              such as "$.a + 1". Its results have no location, so only reads accept it.
 // Invariants   A path points into its text, which must outlive it. Names are spellings.
 // Threads      None.
 // Failure      The error names the position, and what was expected there or which limit applies.
@@ -20,6 +21,8 @@ namespace banyan::json_path {
 // A path may have this many names, indexes, comparisons and other parts.
 inline constexpr std::size_t kPartsMax = 65536;
 inline constexpr std::size_t kNestedFiltersMax = 8, kNestedParenthesesMax = 64;
+// The limit on calculations and calls also bounds the depth of an expression.
+inline constexpr std::size_t kCallsMax = 256, kConstantMembersMax = 1024;
 
 struct Condition;
 
@@ -35,13 +38,48 @@ struct Segment {
 };
 using Segments = std::vector<Segment>;
 
+// The operators and functions of expressions (functions.h).
+enum class Function : std::uint8_t {
+  none,
+  add,
+  subtract,
+  multiply,
+  divide,
+  remainder,
+  plus,
+  minus,
+  abs,
+  ceiling,
+  floor,
+  length,
+  count,
+  value,
+  first,
+  last,
+  index,
+  keys,
+  append,
+  concat,
+  min,
+  max,
+  sum,
+  avg,
+  stddev,
+  match,
+  search
+};
+
+// An operand is a constant, a call of a function, or else a path.
 struct Operand {
-  documents::Document constant = {};  // if it has no value, the operand is a path
+  documents::Document constant = {};
   Segments segments = {};
   bool is_from_root = false;
   // The constant was written as an integer below the range of 64 bits. As a real it may have been
   // rounded up to the least integer.
   bool is_below_integers = false;
+  Function function = Function::none;
+  std::vector<Operand> arguments = {};
+  std::optional<Pattern> pattern = {};  // if that of `match` or `search` is a constant string
 };
 
 struct Condition {
@@ -50,14 +88,19 @@ struct Condition {
     all,
     exists,
     equal,
-    unequal,
     less,
     at_most,
     greater,
     at_least,
-    matches
+    matches,
+    member,
+    subset,
+    overlaps,
+    sized,
+    empty
   };
   Kind kind = Kind::exists;
+  bool is_negated = false;                   // as by "!", "!=", "nin" and "noneof"
   std::vector<const Condition*> parts = {};  // of `any` and `all`
   Operand left = {}, right = {};
   std::optional<Pattern> pattern = {};  // if the right operand of `matches` is a constant string
@@ -66,7 +109,10 @@ struct Condition {
 struct Path {
   Bytes text = {};
   bool is_legacy = false;
+  // The text has syntax that Redis 8.10 has added, or that it reads differently.
+  bool uses_newer_syntax = false;
   Segments segments = {};
+  std::unique_ptr<Operand> projection = {};  // a projection has no segments, and is not legacy
   // The segments point into these.
   std::forward_list<Condition> conditions = {};
   std::forward_list<std::string> names = {};
@@ -75,6 +121,7 @@ struct Path {
   bool is_static() const;
 };
 
-Result<Path> parse_path(Bytes text);
+enum class Projections : std::uint8_t { refused, accepted };
+Result<Path> parse_path(Bytes text, Projections projections = Projections::refused);
 
 }  // namespace banyan::json_path

@@ -39,6 +39,12 @@ bool Pattern::is_found_in(Bytes spelling) const {
   return compiled_->Match({text.data(), text.size()}, 0, text.size(), RE2::UNANCHORED, nullptr, 0);
 }
 
+bool Pattern::matches_all_of(Bytes spelling) const {
+  std::string room;
+  const Bytes text = documents::unspell(spelling, room);
+  return compiled_->Match({text.data(), text.size()}, 0, text.size(), RE2::ANCHOR_BOTH, nullptr, 0);
+}
+
 std::size_t Pattern::size() const { return static_cast<std::size_t>(compiled_->ProgramSize()); }
 
 }  // namespace banyan::json_path

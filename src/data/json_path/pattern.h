@@ -17,9 +17,10 @@ inline constexpr std::size_t kPatternBytesMax = 4096;
 
 class Pattern {
  public:
-  // Both take the spelling of a string (data/documents/spelling.h).
+  // These take the spelling of a string (data/documents/spelling.h).
   static Result<Pattern> compile(Bytes spelling);
   bool is_found_in(Bytes spelling) const;
+  bool matches_all_of(Bytes spelling) const;
 
   // The size of the compiled program.
   std::size_t size() const;

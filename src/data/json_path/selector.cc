@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "data/documents/name_index.h"
 #include "data/documents/spelling.h"
+#include "data/json_path/functions.h"
 
 namespace banyan::json_path {
 
@@ -13,7 +14,7 @@ using documents::Items;
 using documents::Kind;
 using documents::Value;
 
-constexpr std::size_t kBytesPerWork = 16, kStatesPerWork = 48, kMatchWork = 8;
+constexpr std::size_t kBytesPerWork = Work::kBytesPerVisit, kStatesPerWork = 48;
 
 std::partial_ordering order_of(Value a, Value b) {
   if (a.kind() != b.kind() || a.is_container()) return std::partial_ordering::unordered;
@@ -40,6 +41,12 @@ bool is_changed_before(Bytes a, Bytes b) {
   return !a.empty();
 }
 
+std::unexpected<Error> too_much_work() {
+  return fail(
+      "the path needs too much work for this document; use fewer '..', unions or filters, or "
+      "simpler regular expressions");
+}
+
 }  // namespace
 
 std::size_t clamp_index(std::int64_t index, std::size_t count) {
@@ -49,16 +56,23 @@ std::size_t clamp_index(std::int64_t index, std::size_t count) {
 }
 
 Result<Matches> Selector::run(Rest segments, Trails* trails) {
-  Search search{root_, trails, kMatchWork};
+  Search search{root_, trails, Work::kPerMatch};
   visit(search, root_, segments);
   if (trails != nullptr && trails->is_full())
     return fail(Errc::oom,
                 "the matches of the path need too much memory; change fewer values at a time");
-  if (work_ == 0)
-    return fail(
-        "the path needs too much work for this document; use fewer '..', unions or filters, or "
-        "simpler regular expressions");
+  if (work_.is_used_up()) return too_much_work();
   return std::move(search.matches);
+}
+
+Result<Term> Selector::evaluate(const Path& path) {
+  if (path.projection == nullptr) {
+    TRY(Matches matches, select(path.segments));
+    return Term{std::move(matches)};
+  }
+  Term term = values_of(*path.projection, root_, root_);
+  if (work_.is_used_up()) return too_much_work();
+  return term;
 }
 
 Trail Selector::trail_of(Step* step, Trails& trails) {
@@ -69,13 +83,13 @@ Trail Selector::trail_of(Step* step, Trails& trails) {
 }
 
 void Selector::add_match(Search& search, Value value) {
-  if (search.matches.size() == matches_max_) work_ = 0;
+  if (search.matches.size() == matches_max_) work_.use_up();
   Step* const step = search.last_step;
   if (!spend(search.work_per_match + (step != nullptr ? step->location_bytes / 4 : 0))) return;
   if (search.trails == nullptr) return search.matches.push_back({value, {}});
   search.matches.push_back({value, trail_of(step, *search.trails)});
   search.trails->count(sizeof(Match));
-  if (search.trails->is_full()) work_ = 0;
+  if (search.trails->is_full()) work_.use_up();
 }
 
 void Selector::visit(Search& search, Value value, Rest rest) {
@@ -102,7 +116,7 @@ void Selector::enter(Search& search, const Item& item, Rest rest) {
 void Selector::choose(Search& search, Value container, const Segment& segment, Rest rest) {
   if (segment.kind >= Segment::Kind::all) {
     for (const Item& item : Items(container)) {
-      if (work_ == 0) return;
+      if (work_.is_used_up()) return;
       if (segment.condition == nullptr || holds(*segment.condition, item.value, search.root))
         enter(search, item, rest);
     }
@@ -125,46 +139,74 @@ void Selector::choose(Search& search, Value container, const Segment& segment, R
 }
 
 // As in Redis, '$' in a nested filter names the value that the enclosing filter tests.
-Matches Selector::values_of(const Operand& operand, Value current, Value root) {
-  if (operand.constant.root()) return {{operand.constant.root(), {}}};
+Term Selector::values_of(const Operand& operand, Value current, Value root) {
+  if (operand.constant.root()) return {{{operand.constant.root(), {}}}};
+  if (operand.function != Function::none) return result_of(operand, current, root);
   Search search{.root = operand.is_from_root ? root : current};
   visit(search, search.root, operand.segments);
-  return std::move(search.matches);
+  return {std::move(search.matches)};
 }
 
-// A comparison holds if it does for any pair of values, and '!=' is the opposite of '=='.
+// An argument counts for its memory, because it is kept while the others are evaluated.
+Term Selector::result_of(const Operand& call, Value current, Value root) {
+  std::vector<Term> arguments;
+  arguments.reserve(call.arguments.size());
+  for (const Operand& argument : call.arguments) {
+    const Term& term = arguments.emplace_back(values_of(argument, current, root));
+    if (!spend(1 + (term.values.size() > 1 ? term.values.size() * Work::kPerMatch : 0))) return {};
+  }
+  if (call.function != Function::match && call.function != Function::search)
+    return apply_function(call.function, arguments, work_);
+  const Value text = arguments[0].only(Kind::string), expression = arguments[1].only(Kind::string);
+  const Pattern* const pattern =
+      text && expression ? pattern_for(text, expression, call.pattern) : nullptr;
+  const auto test =
+      call.function == Function::match ? &Pattern::matches_all_of : &Pattern::is_found_in;
+  return Term::of(
+      documents::Scalar::boolean(pattern != nullptr && (pattern->*test)(text.spelling())));
+}
+
 bool Selector::holds(const Condition& condition, Value current, Value root) {
-  if (!spend(1)) return false;
+  return spend(1) && passes(condition, current, root) != condition.is_negated;
+}
+
+// A comparison holds if it does for any pair of values. An operand alone tests whether it has a
+// value, unless it is a function that returns true or false.
+bool Selector::passes(const Condition& condition, Value current, Value root) {
   const auto part_holds = [&](const Condition* part) { return holds(*part, current, root); };
   if (condition.kind == Condition::Kind::any)
     return std::ranges::any_of(condition.parts, part_holds);
   if (condition.kind == Condition::Kind::all)
     return std::ranges::all_of(condition.parts, part_holds);
-  const Matches lefts = values_of(condition.left, current, root);
-  if (condition.kind == Condition::Kind::exists) return !lefts.empty();
-  const bool is_negated = condition.kind == Condition::Kind::unequal;
-  for (const Match& right : values_of(condition.right, current, root)) {
-    for (const Match& left : lefts) {
+  const Term lefts = values_of(condition.left, current, root);
+  if (condition.kind == Condition::Kind::exists) {
+    const Function function = condition.left.function;
+    if (function != Function::match && function != Function::search) return !lefts.values.empty();
+    return !lefts.values.empty() && lefts.values[0].value.boolean();
+  }
+  const Term rights = values_of(condition.right, current, root);
+  if (condition.kind >= Condition::Kind::member)
+    return are_related(condition.kind, lefts, rights, work_);
+  for (const Match& right : rights.values) {
+    for (const Match& left : lefts.values) {
       if (!spend(1)) return false;
-      if (compares(condition, left.value, right.value)) return !is_negated;
+      if (compares(condition, left.value, right.value)) return true;
     }
   }
-  return is_negated;
+  return false;
 }
 
 bool Selector::compares(const Condition& condition, Value left, Value right) {
   using enum Condition::Kind;
   if (left.kind() != right.kind()) return false;
   if (condition.kind == matches) {
-    if (!left.is(Kind::string)) return false;
-    const std::optional<Pattern>& pattern =
-        condition.pattern ? condition.pattern : pattern_in(right);
-    return pattern && spend(left.text_size() * pattern->states() / kStatesPerWork) &&
-           pattern->is_found_in(left.spelling());
+    const Pattern* const pattern =
+        left.is(Kind::string) ? pattern_for(left, right, condition.pattern) : nullptr;
+    return pattern != nullptr && pattern->is_found_in(left.spelling());
   }
   if (!spend((left.text_size() + right.text_size()) / kBytesPerWork)) return false;
   const bool are_numbers = left.is(Kind::number);
-  if (condition.kind == equal || condition.kind == unequal)
+  if (condition.kind == equal)
     return are_numbers ? order_of_numbers(condition, left, right) == 0
                        : are_equal(left, right, false);
   const std::partial_ordering order =
@@ -184,11 +226,20 @@ std::partial_ordering Selector::order_of_numbers(const Condition& condition, Val
   return order;
 }
 
+// Returns null if there is no valid expression, or no work left to search the text with it.
+const Pattern* Selector::pattern_for(Value text, Value expression,
+                                     const std::optional<Pattern>& constant) {
+  const std::optional<Pattern>& pattern = constant ? constant : pattern_in(expression);
+  return pattern && spend(text.text_size() * pattern->states() / kStatesPerWork) ? &*pattern
+                                                                                 : nullptr;
+}
+
 // A string of the document that is not a valid expression matches nothing.
 const std::optional<Pattern>& Selector::pattern_in(Value string) {
   constexpr std::size_t kKeptMax = 32, kWorkPerInstruction = 16, kRefusalWork = 50'000;
   if (patterns_.size() > kKeptMax) patterns_.clear();
-  const auto [known, is_new] = patterns_.try_emplace(string.spelling());
+  const auto [known, is_new] =
+      patterns_.try_emplace(std::string(string.spelling().substr(0, kPatternBytesMax + 1)));
   spend(string.text_size() / kBytesPerWork);
   if (is_new) {
     const Result<Pattern> compiled = Pattern::compile(string.spelling());

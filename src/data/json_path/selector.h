@@ -13,25 +13,13 @@
 #include <map>
 
 #include "data/json_path/path.h"
-#include "data/json_path/trail.h"
+#include "data/json_path/term.h"
 
 namespace banyan::json_path {
 
 inline constexpr std::size_t kWorkAllowed = 4'000'000, kWorkPerByte = 8;
 // A path may have this many more matches than its document can have values.
 inline constexpr std::size_t kExtraMatchesMax = 250'000;
-
-struct Match {
-  documents::Value value;
-  Trail trail;  // only from locate()
-
-  documents::Location location() const {
-    documents::Location location;
-    trail.write_location(location);
-    return location;
-  }
-};
-using Matches = std::vector<Match>;
 
 class Selector {
  public:
@@ -44,6 +32,8 @@ class Selector {
 
   Result<Matches> select(Rest segments) { return run(segments, nullptr); }
   Result<Matches> locate(Rest segments, Trails& trails) { return run(segments, &trails); }
+  // Also evaluates projections. The values may point into the path.
+  Result<Term> evaluate(const Path& path);
 
   // Returns true if a filter has compared two numbers that a server would order differently if it
   // compared only signed integers exactly, and all other numbers as doubles.
@@ -70,23 +60,25 @@ class Selector {
   Result<Matches> run(Rest segments, Trails* trails);
   static Trail trail_of(Step* step, Trails& trails);
   void add_match(Search& search, Value value);
-  bool spend(std::size_t work) {
-    work_ -= std::min(work, work_);
-    return work_ > 0;
-  }
+  bool spend(std::size_t work) { return work_.spend(work); }
   void visit(Search& search, Value value, Rest rest);
   void enter(Search& search, const documents::Item& item, Rest rest);
   void choose(Search& search, Value container, const Segment& segment, Rest rest);
-  Matches values_of(const Operand& operand, Value current, Value root);
+  Term values_of(const Operand& operand, Value current, Value root);
+  Term result_of(const Operand& call, Value current, Value root);
   bool holds(const Condition& condition, Value current, Value root);
+  bool passes(const Condition& condition, Value current, Value root);
   bool compares(const Condition& condition, Value left, Value right);
   std::partial_ordering order_of_numbers(const Condition& condition, Value left, Value right);
+  const Pattern* pattern_for(Value text, Value expression, const std::optional<Pattern>& constant);
   const std::optional<Pattern>& pattern_in(Value string);
 
   Value root_;
-  std::size_t work_, matches_max_;
+  Work work_;
+  std::size_t matches_max_;
   bool has_needed_exactness_ = false;
-  std::map<Bytes, std::optional<Pattern>> patterns_;  // that the document itself supplies
+  // The expressions that the document itself supplies, or that are computed.
+  std::map<std::string, std::optional<Pattern>> patterns_;
 };
 
 // A negative index counts from the end. The result is limited to the range from 0 to `count`.
