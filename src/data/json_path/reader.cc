@@ -310,9 +310,10 @@ class PathReader {
     in_.take(name.size());
     in_.accept("(");
     TRY_DO(open_parenthesis());
-    Operand call = receiver ? *std::move(receiver) : Operand();
+    const bool is_method = receiver.has_value();
+    Operand call = is_method ? *std::move(receiver) : Operand();
     TRY_DO(pass_to(signature->function, call));
-    if (!receiver) call.arguments.clear();
+    if (!is_method) call.arguments.clear();
     for (bool is_first = true; is_first ? in_.peek() != ')' : in_.accept(","); is_first = false) {
       TRY_DO(in_.count_part());
       TRY(call.arguments.emplace_back(), read_sum());
