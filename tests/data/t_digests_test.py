@@ -93,3 +93,11 @@ def test_a_replica_needs_the_capability_or_the_setting(nodes: Nodes):
             has_type = creation[0] == "BF.ADD"
             assert (first_reply_to(primary, *earlier_banyan) == "FULLRESYNC") == has_type
         wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "all have left")
+
+
+def test_the_setting_does_not_cover_top_k_lists(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync="no", replicas_have_modules="bf")
+    primary.call("TOPK.RESERVE", "key", 3)
+    assert first_reply_to(primary) == "NOMASTERLINK"
+    wait_until(lambda: "has top-k lists" in primary.log(), "the log says why")
+    assert first_reply_to(primary, "history", "filters", "rdb-14") == "FULLRESYNC"

@@ -94,8 +94,11 @@ constexpr TypeDescription describe(Type type) {
       return describe_filter("MBbloomCF", "CF.ADD", "CF.INFO", "Number of items inserted");
     case Type::count_min_sketch:
       return describe_filter("CMSk-TYPE", "CMS.INCRBY", "CMS.INFO");
-    case Type::top_k:
-      return describe_filter("TopK-TYPE", "TOPK.ADD", "TOPK.INFO");
+    case Type::top_k:  // without a module, because RedisBloom would draw other random numbers
+      return {.name = "TopK-TYPE",
+              .command = "TOPK.ADD",
+              .capability = "filters",
+              .summary_command = "TOPK.INFO"};
     case Type::document:
       return {.name = "ReJSON-RL",
               .command = "JSON.SET",

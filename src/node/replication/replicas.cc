@@ -75,6 +75,7 @@ std::vector<replication::Extension> Replicas::extensions() const {
     if (const replication::Extension its = describe(type).capability;
         recent.has(store::rarity_of(type)) && std::ranges::count(used, its) == 0)
       used.push_back(its);
+  if (recent.has(store::rarity_of(values::Type::top_k))) used.push_back(replication::kTopKLists);
   if ((!node_.settings().replication.active.name.empty() || imports_exact_vectors_) &&
       recent.has(store::rarity_of(values::Type::vector_set)))
     used.push_back(replication::kExactVectors);
@@ -90,6 +91,8 @@ std::vector<replication::Extension> Replicas::extensions() const {
 // Banyan asks for our history, and Redis sends no version.
 bool Replicas::can_hold(const Feed& feed, replication::Extension extension) const {
   const replication::ReplicaProfile& profile = feed.core().profile();
+  if (extension == replication::kTopKLists)
+    return profile.can_hold(describe(values::Type::top_k).capability);
   if (profile.can_hold(extension)) return true;
   const config::Settings& settings = node_.settings();
   if (profile.capa_history) return false;

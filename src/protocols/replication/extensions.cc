@@ -56,6 +56,11 @@ Unfit explain_lack_of(Extension extension) {
         "that state";
     return {streams, streams, "it cannot hold the streams of this server"};
   }
+  if (extension == kTopKLists) {
+    const std::string lists =
+        "top-k lists, which only Banyan can follow, because RedisBloom would keep other items";
+    return {lists + ". SCAN 0 TYPE TopK-TYPE finds them", lists, "it cannot follow top-k lists"};
+  }
   if (extension == kNewerIndexes) {
     const std::string indexes =
         "synonyms, dictionaries or options of search indexes that Banyan 0.4 lacks. Upgrade the "

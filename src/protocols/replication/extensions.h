@@ -17,6 +17,9 @@ inline constexpr Extension kVectorSets = "banyan-vector-sets";
 // An active site, and the target of a slot move, log vector sets in a form that only Banyan knows
 // (data/vector_sets/exact_element.h).
 inline constexpr Extension kExactVectors = "banyan-exact-vectors";
+// Top-k lists are among the "filters", but only Banyan gets the same list from the same writes. No
+// replica announces this word.
+inline constexpr Extension kTopKLists = "top-k-lists";
 inline constexpr Extension kDocuments = "banyan-json";
 // Synonyms, dictionaries, and the options of indexes that Banyan 0.4 lacks. A replica without
 // search passes over all definitions, so only one of that version is refused.
