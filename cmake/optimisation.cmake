@@ -17,7 +17,7 @@ endif()
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
 # their time.
-set(inner_folders base data/encodings data/sketches data/documents data/vectors data/vectors/kernels data/vector_sets data/store data/log resp sim/kernel)
+set(inner_folders base data/encodings data/sketches data/documents data/vectors data/vectors/kernels data/vector_sets data/time_series data/store data/log resp sim/kernel)
 
 # Errors are values, so everything is compiled without exceptions, which spares the compiler a fifth of its time. These
 # folders are different: an error in Lua unwinds the stack through the C++ functions that a script has called, yaml-cpp
@@ -26,7 +26,7 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library 
 
 # banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
 function(banyan_optimise folder)
-  if(folder MATCHES "^data/vector_sets$|/t_digests$")  # a replica on another processor must round in the same way
+  if(folder MATCHES "^data/(vector_sets|time_series)$|/t_digests$")  # a replica on another processor must round in the same way
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -ffp-contract=off)
     set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
   endif()

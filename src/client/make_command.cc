@@ -39,7 +39,7 @@ void route_search(const Router& router, const CommandFacts& facts, std::span<con
   const std::size_t index = is_cursor ? 2 : 1;
   if (!router.has_one_group() && words.size() > index)
     command.place = router.place_of(words[index]);
-  if (facts.name != "ft.search") command.from = ReadFrom::primary;
+  if (facts.name.starts_with("ft.") && facts.name != "ft.search") command.from = ReadFrom::primary;
   command.is_readonly &= !is_cursor;
 }
 

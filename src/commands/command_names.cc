@@ -174,10 +174,7 @@ Words all_categories() {
   return names;
 }
 
-bool is_category(std::string_view name) {
-  constexpr std::array<Bytes, 3> kForeign = {"array", "tdigest", "timeseries"};
-  return find_category(name) != nullptr || std::ranges::count(kForeign, lower(name)) > 0;
-}
+bool is_category(std::string_view name) { return find_category(name) != nullptr; }
 
 bool in_category(const CommandSpec& spec, std::string_view category) {
   const CategoryRule* rule = find_category(category);

@@ -5,16 +5,17 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 
-#include <memory>
 #include "base/rng.h"
 #include "base/time.h"
 #include "commands/effects.h"
 #include "commands/waiting.h"
 #include "config/choices.h"
+#include "config/time_series.h"
 #include "data/store/interest.h"
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
@@ -149,6 +150,7 @@ struct Context {
   // Of one of several active sites: the log then names each member that a command changes.
   const SiteRules* site = nullptr;
   std::shared_ptr<documents::Parser> json_parser = {};  // null until a command needs it
+  config::TimeSeries time_series = {};
 
   bool removes_expired() const { return expiry <= ExpiryMode::remove_locally; }
 
@@ -162,6 +164,7 @@ struct Context {
     lfu_log_factor = other.lfu_log_factor;
     interest = other.interest;
     limits = other.limits;
+    time_series = other.time_series;
     memory_limit = other.memory_limit;
     verifies_dumps = other.verifies_dumps;
     reclaimer = other.reclaimer;

@@ -104,8 +104,8 @@ void Database::put(const Key& key, Entry* entry) {
   Entry* old = found.table->begin_write(found.slot);
   entry->set_access(old->access());
   found.table->forget_value(*old);
+  found.table->note_value(*entry);  // which may look up other keys, and so meet the old entry
   dispose(old);
-  found.table->note_value(*entry);
   found.table->end_write(found.slot, entry);
 }
 

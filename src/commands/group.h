@@ -32,12 +32,13 @@ enum class Group : std::uint8_t {
   vector_set,
   array,
   t_digest,
+  time_series,
 };
 
 // These groups are also ACL categories, under the same names. The categories of Redis 7 have their
 // own rules in command_names.cc.
 inline constexpr Group kCategoryGroups[] = {Group::json, Group::search, Group::array,
-                                            Group::t_digest};
+                                            Group::t_digest, Group::time_series};
 
 constexpr std::string_view name_of(Group group) {
   switch (group) {
@@ -87,6 +88,8 @@ constexpr std::string_view name_of(Group group) {
       return "array";
     case Group::t_digest:
       return "tdigest";
+    case Group::time_series:
+      return "timeseries";
   }
   return "generic";
 }

@@ -78,6 +78,8 @@ enum class Flag : std::uint64_t {
   probes = 1ULL << 38,
   // It deletes keys that no argument names, in all databases.
   empties_slots = 1ULL << 39,
+  // It also needs the keys to which its keys have links (linked_keys.h).
+  follows_links = 1ULL << 40,
 };
 constexpr Flag operator|(Flag a, Flag b) {
   return static_cast<Flag>(static_cast<std::uint64_t>(a) | static_cast<std::uint64_t>(b));
@@ -180,7 +182,7 @@ struct CommandSpec {
   std::string_view name;  // lower case; a subcommand's is "container|sub"
   std::string_view summary;
   std::string_view complexity;
-  std::string_view since;
+  std::string_view since = {};
   Group group = Group::generic;
   Arity arity = {0};
   Flag flags = Flag::none;

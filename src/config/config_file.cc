@@ -198,6 +198,29 @@ void ConfigReader::enter_directory(std::string& directory) {
   has_moved_ = true;
 }
 
+// RedisTimeSeries takes its settings as arguments too, under older names.
+Result<> ConfigReader::run_module_arguments(const std::vector<std::string>& words,
+                                            const Place& place) {
+  const bool is_time_series = lower(words[0]).contains("timeseries");
+  bool has_others = false;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    std::string name = "ts-" + lower(words[i]);
+    std::ranges::replace(name, '_', '-');
+    const Setting* const setting = find_setting(name == "ts-chunk-type" ? "ts-encoding" : name);
+    if (!is_time_series || setting == nullptr) {
+      has_others = true;
+      continue;
+    }
+    if (++i == words.size()) return fail(fmt::format("{} needs a value", words[i - 1]));
+    std::vector<std::string> value{words[i]};
+    TRY_DO(run_setting(*setting, value, place));
+  }
+  if (has_others)
+    warnings_.push_back(fmt::format("The module {} is built in, and ignores {} arguments.",
+                                    words[0], is_time_series ? "some of its" : "its"));
+  return {};
+}
+
 Result<> ConfigReader::run_other(const std::string& name, const std::vector<std::string>& words,
                                  const Place& place) {
   const RawLine raw{.words = words, .file = place.name, .line = place.line};
@@ -221,10 +244,7 @@ Result<> ConfigReader::run_other(const std::string& name, const std::vector<std:
   if (name == "loadmodule" && !words.empty()) {
     if (!resp::is_file_of_built_in_module(words[0]))
       return fail("Modules are not supported, remove this line");
-    if (words.size() > 1)
-      warnings_.push_back(
-          fmt::format("The module {} is built in, and ignores its arguments.", words[0]));
-    return {};
+    return run_module_arguments(words, place);
   }
   if (resp::is_setting_of_built_in_module(name) && words.size() == 1) {
     warnings_.push_back(

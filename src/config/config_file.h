@@ -66,6 +66,7 @@ class ConfigReader {
   // These give the reason alone.
   Result<> run(std::vector<std::string> words, const Place& place);
   Result<> run_setting(const Setting& setting, std::vector<std::string>& words, const Place& place);
+  Result<> run_module_arguments(const std::vector<std::string>& words, const Place& place);
   Result<> run_other(const std::string& name, const std::vector<std::string>& words,
                      const Place& place);
 

@@ -22,6 +22,7 @@ constexpr std::array kGroups = {"Network",
                                 "Security",
                                 "Limits",
                                 "Search and filters",
+                                "Time series",
                                 "Settings without an effect"};
 
 std::string bound(std::int64_t value, Notation notation) {

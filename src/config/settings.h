@@ -17,6 +17,7 @@
 #include "config/settings_data.h"
 #include "config/settings_server.h"
 #include "config/settings_unused.h"
+#include "config/time_series.h"
 
 namespace banyan::config {
 
@@ -166,6 +167,7 @@ struct Settings {
   Security security;
   Limits limits;
   Search search;
+  TimeSeries time_series;
   Unused unused;
   std::vector<RawLine> sentinel;  // `sentinel ...` lines, only in Sentinel mode
   friend bool operator==(const Settings&, const Settings&) = default;

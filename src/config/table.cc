@@ -21,10 +21,11 @@ std::unordered_map<std::string_view, const Setting*> make_index() {
 }  // namespace
 
 std::span<const std::span<const Setting>> all_settings() {
-  static const std::array<std::span<const Setting>, 12> groups = {
+  static const std::array<std::span<const Setting>, 13> groups = {
       network_settings(),     process_settings(), logging_settings(),  replication_settings(),
       persistence_settings(), memory_settings(),  encoding_settings(), cluster_settings(),
-      security_settings(),    limit_settings(),   search_settings(),   unused_settings(),
+      security_settings(),    limit_settings(),   search_settings(),   time_series_settings(),
+      unused_settings(),
   };
   return groups;
 }

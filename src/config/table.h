@@ -34,6 +34,7 @@ std::span<const Setting> cluster_settings();
 std::span<const Setting> security_settings();
 std::span<const Setting> limit_settings();
 std::span<const Setting> search_settings();
+std::span<const Setting> time_series_settings();
 std::span<const Setting> unused_settings();
 
 }  // namespace banyan::config

@@ -126,6 +126,8 @@ Hold Dispatcher::hold_for(const Session& session, const Request& request) {
   const Flag flags = request.found.spec->flags;
   if (has(flags, Flag::exclusive | Flag::main_worker)) return be_alone();
   if (has(flags, Flag::shares_keys)) return read(session, request);
+  if (has(flags, Flag::follows_links))
+    return holds_.lock_with_links(request, context(), session.database);
   if (Scripts::is_call(*request.found.spec) &&
       scripts_->needs_all_keys(request.found, batch_.words(request)))
     return be_alone();
@@ -134,12 +136,16 @@ Hold Dispatcher::hold_for(const Session& session, const Request& request) {
     return holds_.lock(request);
   store::LockSet locks = batch_.locks(request);
   if (has(flags, Flag::forgets_watches)) locks |= state->watches.locks();
-  if (has(flags, Flag::runs_queue)) {
-    const Transactions::Plan& plan = transactions_.plan(state->transaction);
-    if (plan.alone) return be_alone();
-    locks |= plan.locks;
-  }
-  return holds_.lock(locks);
+  if (!has(flags, Flag::runs_queue)) return holds_.lock(locks);
+  const Transactions::Plan& plan = transactions_.plan(state->transaction);
+  if (plan.alone) return be_alone();
+  locks |= plan.locks;
+  const Hold hold = holds_.lock(locks);
+  // Only under the locks is it certain that none of the keys to be renamed is a time series.
+  if (!plan.may_follow_links || !shared_.keyspace.has(store::rarity_of(values::Type::time_series)))
+    return hold;
+  holds_.release(hold);
+  return holds_.lock(shared_.keyspace.all_partitions());
 }
 
 // What tells of misses needs the locks, and so does what notes which client has read the keys.
@@ -160,8 +166,9 @@ Verdict Dispatcher::run_one(Session& session, const Request& request, Bytes inpu
   Hold hold = Hold::group;
   if (!shared_.keyspace.is_threaded() ||
       !group_.join(session, request, batch_.keys(request), &request != &batch_.requests().back()))
-    hold = has(request.found.spec->flags, Flag::shares_keys) ? read(session, request)
-                                                             : holds_.lock(request);
+    hold = has(request.found.spec->flags, Flag::shares_keys | Flag::follows_links)
+               ? hold_for(session, request)
+               : holds_.lock(request);
   (void)perform_hot(session, request, hold, input, output);
   return Verdict::runs;
 }

@@ -1,5 +1,7 @@
 #include "dispatch/hold.h"
 
+#include "commands/linked_keys.h"
+
 namespace banyan::dispatch {
 
 Hold Holds::lock(const store::LockSet& set) {
@@ -14,6 +16,21 @@ void Holds::lock_partitions_of(const Request& request) {
   CHECK(held_.empty());
   batch_.add_locks(request, held_);
   lock_held();
+}
+
+// The links may change while no lock is held, so they are read again after each round.
+Hold Holds::lock_with_links(const Request& request, const commands::Context& context,
+                            unsigned database) {
+  (void)lock(request);
+  while (commands::links_need_locks(keyspace_)) {
+    store::LockSet needed = held_;
+    add_linked_locks(context, database, *request.found.spec, batch_.keys(request), needed);
+    if (needed.size() == held_.size()) break;
+    keyspace_.unlock(held_);
+    held_ = needed;
+    lock_held();
+  }
+  return Hold::locks;
 }
 
 // Each round adds a partition, so there are few rounds. At the end, every client that waits in a

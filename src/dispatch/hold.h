@@ -31,6 +31,8 @@ class Holds {
     return Hold::locks;
   }
   Hold lock(const store::LockSet& set);
+  // For a command with Flag::follows_links.
+  Hold lock_with_links(const Request& request, const commands::Context& context, unsigned database);
   // Adds the lock of one partition to those that are held, unless that would mean waiting or need
   // more locks.
   bool try_add(unsigned partition) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "commands/keys.h"
+#include "commands/linked_keys.h"
 #include "commands/lone_commands.h"
 #include "dispatch/admission.h"
 #include "dispatch/monitor.h"
@@ -329,6 +330,12 @@ Result<> Scripts::admit_keys(const CommandSpec& spec) {
   bool is_held = !must_restart_ && !runs_alone(spec);
   for (const store::Key& key : keys_)
     is_held = is_held && running_->locks.contains(store::partition_of(key.table));
+  if (is_held && has(spec.flags, Flag::follows_links) &&
+      commands::links_need_locks(shared_.keyspace)) {
+    store::LockSet needed = running_->locks;
+    add_linked_locks(runner_.context(), running_->session.database, spec, keys_, needed);
+    is_held = needed.size() == running_->locks.size();
+  }
   return is_held ? Result<>() : stop_for_all_keys();
 }
 

@@ -1,5 +1,6 @@
 #include "dispatch/transactions.h"
 
+#include "commands/linked_keys.h"
 #include "commands/lone_commands.h"
 #include "dispatch/admission.h"
 #include "dispatch/guarded_commands.h"
@@ -33,6 +34,7 @@ const Transactions::Plan& Transactions::plan(const Transaction& transaction) {
   plan_ = {};
   if (transaction.broken) return plan_;
   std::vector<commands::KeyPosition> positions;
+  bool may_make_links = false;
   plan_.key_counts.reserve(transaction.commands.size());
   for (const QueuedCommand& command : transaction.commands) {
     const CommandSpec& spec = *command.found.spec;
@@ -47,7 +49,12 @@ const Transactions::Plan& Transactions::plan(const Transaction& transaction) {
     if (spec.reads_any_key != nullptr && spec.reads_any_key(command.words.get()))
       plan_.locks = shared_.keyspace.all_partitions();
     plan_.key_counts.push_back(positions.size());
+    may_make_links |=
+        spec.group == commands::Group::time_series || spec.name.starts_with("restore");
   }
+  plan_.may_follow_links =
+      has(transaction.any, Flag::follows_links) && commands::links_need_locks(shared_.keyspace);
+  if (plan_.may_follow_links && may_make_links) plan_.locks = shared_.keyspace.all_partitions();
   return plan_;
 }
 

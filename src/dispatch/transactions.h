@@ -31,6 +31,7 @@ class Transactions {
   struct Plan {
     store::LockSet locks;
     bool alone = false;
+    bool may_follow_links = false;  // it needs all locks if the server has a time series
     std::vector<store::Key> keys;
     std::vector<std::size_t> key_counts;  // by command
   };

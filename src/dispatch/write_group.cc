@@ -6,7 +6,8 @@ bool WriteGroup::join(commands::Session& session, const Request& request,
                       std::span<const store::Key> keys, bool is_followed) {
   using commands::Flag;
   const Flag flags = request.found.spec->flags;
-  const bool fits = request.found.only_key != 0 && has(flags, Flag::write | Flag::readonly);
+  const bool fits = request.found.only_key != 0 && has(flags, Flag::write | Flag::readonly) &&
+                    !has(flags, Flag::follows_links);
   if (fits && is_open() && commands_ < kCommandsMax &&
       holds_.try_add(store::partition_of(keys.front().table))) {
     ++commands_;

@@ -30,6 +30,7 @@ commands::Family persistence_commands();
 commands::Family quorum_commands();
 commands::Family replication_commands();
 commands::Family search_commands();
+commands::Family label_query_commands();
 commands::Family sentinel_commands();
 commands::Family script_commands();
 commands::Family server_commands();

@@ -24,6 +24,7 @@ inline constexpr Module kModules[] = {
     {"ReJSON", 80800, "json"},
     {"search", 80800, "search"},
     {"bf", 80800, "bloom,cuckoo,cms,topk,tdigest"},
+    {"timeseries", 80800, "timeseries"},
 };
 
 inline const Module* find_module(Bytes name) {
@@ -33,7 +34,6 @@ inline const Module* find_module(Bytes name) {
 }
 
 // Recognises names such as librejson.so and redisbloom.Linux-x86_64.2.8.so. The file is not read.
-// The packages of Redis load the module of time series whether or not it is used, so it counts too.
 inline bool is_file_of_built_in_module(Bytes path) {
   constexpr auto kStems =
       std::to_array<Bytes>({"json", "rejson", "redisjson", "valkey-json", "rebloom", "redisbloom",

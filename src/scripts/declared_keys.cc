@@ -189,6 +189,8 @@ class KeyAnalysis {
     if (found.spec == nullptr) return true;  // the server will refuse it
     if (found.spec->run == nullptr) return false;
     if (commands::runs_alone(*found.spec) || found.spec->reads_any_key != nullptr) return false;
+    if (found.spec->group == commands::Group::time_series)
+      return false;  // rules lead to other keys
     // WAIT needs state that only the main worker has.
     if (has(found.spec->flags, commands::Flag::blocking) &&
         found.spec->keys[0].begin == commands::KeySpec::Begin::none)

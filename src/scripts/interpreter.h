@@ -21,7 +21,7 @@
 #include "scripts/run_state.h"
 #include "scripts/source.h"
 
-struct lua_Debug;
+struct lua_Debug;  // NOLINT(readability-identifier-naming): the name is Lua's
 
 namespace banyan::scripts {
 

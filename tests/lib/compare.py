@@ -12,7 +12,7 @@ from .resp import Reply
 
 CLOCK_TOLERANCE = 60_000  # ms or s: a test is over sooner, and lives differ by far more
 BY_CLOCK = {"ttl", "pttl", "expiretime", "pexpiretime", "xpending", "httl", "hpttl", "hexpiretime",
-            "hpexpiretime"}
+            "hpexpiretime", "ts.incrby", "ts.decrby"}
 COORDINATE_TOLERANCE = 1e-13  # Redis 8 writes the shortest form, where 7.2 has 17 decimals
 # Null or not: what a step of a scan visits, how a payload is packed and how a clock that wraps
 # reads is the server's business.

@@ -52,7 +52,16 @@ def value_of(client: Client, key: bytes) -> tuple:
                           for name in client.call("VRANGE", key, "-", "+")]
         case "array":
             return kind, client.call("ARSCAN", key, 0, 2 ** 64 - 2), client.call("ARNEXT", key)
+        case "TSDB-TYPE":
+            return kind, client.call("TS.RANGE", key, "-", "+", "LATEST"), options_of(client, key)
     return kind, client.call("DUMP", key)
+
+
+def options_of(client: Client, series: bytes) -> list:
+    """Leaves out how the samples are divided into chunks, which differs between servers."""
+    flat = client.call("TS.INFO", series)
+    return [(name, value) for name, value in zip(flat[::2], flat[1::2])
+            if name not in ("totalSamples", "memoryUsage", "chunkCount")]
 
 
 def expiring_fields(client: Client, key: bytes, fields: list[bytes]) -> list[tuple]:

@@ -52,14 +52,15 @@ KINDS = {
     "vectorset": Kind(1700, VECTOR),
     "trietype0": Kind(13_000, call("FT.SUGADD", "text", "math.random()")),
     "array": Kind(14_000, call("ARINSERT", "text")),
+    "TSDB-TYPE": Kind(130_000, call("TS.ADD", "i * 10", "math.random()")),
 }
 
 
 def type_names() -> set[str]:
     """Returns the names of the types whose values can be heavy. A t-digest has at most 2 MB."""
     source = Path(__file__).resolve().parents[2] / "src/data/values/type.h"
-    return set(re.findall(r'return (?:\{|\{\.name = |describe_filter\()"([^"]+)"',
-                          source.read_text())) - {"TDIS-TYPE"}
+    pattern = r'(?:return \{|\.name = |describe_filter\()"([^"]+)"'
+    return set(re.findall(pattern, source.read_text())) - {"TDIS-TYPE"}
 
 
 def fill(node: Node, kind: Kind, megabytes: int) -> None:

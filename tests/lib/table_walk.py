@@ -24,12 +24,14 @@ MAKERS: dict[str, list[tuple]] = {
     "geo": [("GEOADD", 13.361389, 38.115556, "a", 15.087269, 37.502669, "b")],
     "hyperloglog": [("PFADD", "x")],
     "stream": [("XADD", "1-0", "a", 1), ("XADD", "2-0", "a", 2), ("XADD", "3-0", "a", 3)],
+    "array": [("ARSET", 0, *range(12))],
     "json": [("JSON.SET", "$", '{"a":[1,2],"b":2,"c":"text","d":true}')],
     "bf": [("BF.ADD", "x")],
     "cf": [("CF.ADD", "a")],
     "cms": [("CMS.INITBYDIM", 20, 2), ("CMS.INCRBY", "a", 1)],
     "topk": [("TOPK.RESERVE", 3), ("TOPK.ADD", "a")],
     "tdigest": [("TDIGEST.CREATE",), ("TDIGEST.ADD", 1, 2)],
+    "ts": [("TS.ADD", 1, 2, "DUPLICATE_POLICY", "SUM"), ("TS.ADD", 2, 3)],
 }
 
 

@@ -1,5 +1,6 @@
 """Each command that changes data is stopped by each guard. Which commands these are is found by
 trying all of the table, because the guards rely on flags that a command may lack."""
+import struct
 from collections.abc import Callable
 
 from lib.cluster import wait_ok
@@ -26,7 +27,9 @@ GIVEN_CHANGES = {words[0].decode(): words for words in map(bytes.split, (
     b"ft.dropindex index DD", b"ft.aliasadd new index", b"ft.aliasupdate new index",
     b"ft.add index new 1 FIELDS a b", b"ft.safeadd index new 1 FIELDS a b", b"ft.del index old",
     b"ft.dictdel words a", b"ft.sugdel typed a", b"ft.synupdate index group a b",
-    b"vrem vectors a", b"vsetattr vectors a {}",
+    b"vrem vectors a", b"vsetattr vectors a {}", b"ts.deleterule {t}ts0 {t}ts1",
+    b"ts.createrule {t}ts0 {t}ts1 AGGREGATION max 10",
+    b"ts._piece {t}ts2 HEAD " + struct.pack("<13Q", 0, 0, 4096, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0),
     b"ft.aliasdel alias", b"ft._merge indexes-1:\x05index" + b"\xff" * 8 + b"\x01\x00"))}
 
 
@@ -48,6 +51,8 @@ class Subject:
             self.client.call("HSET", "old", "a", "b")
         if command.name in ("vrem", "vsetattr"):
             self.client.call("VADD", "vectors", "VALUES", 1, 1, "a")
+        if command.name == "ts.deleterule":
+            self.client.call(*GIVEN_CHANGES["ts.createrule"])
 
     def find_change(self, command: Command) -> list[bytes] | None:
         """Returns an example of the command that changes data."""

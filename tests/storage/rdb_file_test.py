@@ -36,8 +36,8 @@ def test_a_file_with_what_cannot_be_loaded_stops_the_start_and_names_it(nodes: N
             b"\xf7" + module("some_type") + b"\x02\x02\x05" + text(b"its data") + b"\x00",
         "search indexes of the snapshot cannot be loaded":
             b"\xf7" + module("ft_index0") + b"\x02\x02\x05" + text(b"an index") + b"\x00",
-        "unsupported module type 'TSDB-TYPE'":
-            b"\x07" + text(b"series") + module("TSDB-TYPE") + b"\x02\x05\x00",
+        "unsupported module type 'latertype'":
+            b"\x07" + text(b"series") + module("latertype") + b"\x02\x05\x00",
         "functions": b"\xf5" + text(b"#!lua name=lib"),
         "opcode 243 (data that a module keeps about a key)": b"\xf3\x00",
         "unknown value type or opcode 48": b"\x30\x00",

@@ -86,9 +86,10 @@ inline bool may_write(const CommandFacts* facts) {
 // twice anyway. TIME and SCRIPT LOAD are examples.
 bool is_harmless(const CommandFacts& facts);
 
-// Returns whether the command concerns a whole index, and not keys or settings.
+// Returns whether the command concerns a whole index or the labels of all time series, and not keys
+// or settings.
 inline bool is_search(const CommandFacts& facts) {
-  return facts.name.starts_with("ft.") && facts.first_key == 0 &&
+  return (facts.name.starts_with("ft.") || facts.name.starts_with("ts.")) && facts.first_key == 0 &&
          !facts.name.starts_with("ft.config");
 }
 

@@ -11,6 +11,7 @@
 #include "commands/strings/families.h"
 #include "commands/suggestions/families.h"
 #include "commands/t_digests/families.h"
+#include "commands/time_series/families.h"
 #include "commands/vector_sets/families.h"
 
 namespace banyan::keys {
@@ -48,11 +49,14 @@ std::span<const commands::Family> data_families() {
                                       vector_commands::reading_commands(),
                                       vector_commands::similarity_commands(),
                                       suggestions::suggestion_commands(),
-                                      t_digests::t_digest_commands(),
                                       arrays::changing_commands(),
                                       arrays::reading_commands(),
                                       arrays::aggregating_commands(),
                                       arrays::searching_commands(),
+                                      t_digests::t_digest_commands(),
+                                      series_commands::writing_commands(),
+                                      series_commands::reading_commands(),
+                                      series_commands::rule_commands(),
                                       commands::command_commands()};
   return families;
 }

@@ -3,6 +3,7 @@
 
 #include "commands/call.h"
 #include "commands/keys/families.h"
+#include "commands/time_series/links.h"
 
 namespace banyan::keys {
 
@@ -115,8 +116,14 @@ enum class Existing : std::uint8_t { overwrite, keep };
 Result<bool> rename_key(Call& call, Existing existing) {
   const store::Key& from = call.key(0);
   const store::Key& to = call.key(1);
-  if (!call.db.place(from)) return fail(Errc::no_such_key);
+  const Database::Place source = call.db.place(from);
+  if (!source) return fail(Errc::no_such_key);
   if (from.text == to.text) return existing == Existing::overwrite;
+  if (source.entry()->type() == values::Type::time_series) [[unlikely]] {
+    const time_series::Series& series = series_commands::series_at(source);
+    if (existing == Existing::keep && call.db.place(to)) return false;
+    TRY_DO(series_commands::relink_for_rename(call, series, to.text));
+  }
   std::optional<values::Type> replaced;
   if (const Database::Place taken = call.db.place(to)) {
     if (existing == Existing::keep) return false;
@@ -176,7 +183,7 @@ constexpr CommandSpec kTable[] = {
      .since = "1.0.0",
      .group = Group::generic,
      .arity = exactly(3),
-     .flags = Flag::write,
+     .flags = Flag::write | Flag::follows_links,
      .categories = Category::keyspace,
      .keys = {key_at(1, kMovedAway), key_at(2, KeyFlag::ow | KeyFlag::update)},
      .syntax = "key newkey",
@@ -187,7 +194,7 @@ constexpr CommandSpec kTable[] = {
      .since = "1.0.0",
      .group = Group::generic,
      .arity = exactly(3),
-     .flags = Flag::write | Flag::fast,
+     .flags = Flag::write | Flag::fast | Flag::follows_links,
      .categories = Category::keyspace,
      .keys = {key_at(1, kMovedAway), key_at(2, KeyFlag::ow | KeyFlag::insert)},
      .syntax = "key newkey",

@@ -50,6 +50,13 @@ void fill_stream(values::StreamValue& stream, std::size_t count) {
   }
 }
 
+void fill_hash(values::Body& body, std::size_t count) {
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string text = text_for(i);
+    values::Hash(body).set(text, text, kLargeLimits, i % 3 == 0 ? 4'000'000'000'000 : kNoExpiry);
+  }
+}
+
 void fill_sorted_set(values::Body& body, std::size_t count) {
   encodings::MemberGatherer members({1, 2});
   for (std::size_t i = 0; i < count; ++i) {
@@ -65,6 +72,19 @@ arrays::Array large_array(std::size_t count) {
     array.set(i * i, arrays::Cell::of(std::to_string(i) + std::string(i % 50, 'x')));
   array.seek(7);
   return array;
+}
+
+t_digests::TDigest large_t_digest(std::size_t count) {
+  t_digests::TDigest digest;
+  for (std::size_t i = 0; i < count; ++i) digest.add(static_cast<double>(i * i % 997) / 7);
+  return digest;
+}
+
+time_series::Series large_series(std::size_t count) {
+  time_series::Series series;
+  for (std::size_t i = 0; i < 12 * count; ++i)
+    series.append_loaded({static_cast<std::int64_t>(i * i), static_cast<double>(i) / 7});
+  return series;
 }
 
 vector_sets::VectorSet large_vector_set(std::size_t count) {
@@ -106,10 +126,7 @@ OwnedEntry large_entry(Type type, std::size_t count = kLargeCount) {
       fill_sorted_set(body, count);
       break;
     case Type::hash:
-      each([&](Bytes text, std::size_t i) {
-        values::Hash(body).set(text, text, kLargeLimits,
-                               i % 3 == 0 ? 4'000'000'000'000 : kNoExpiry);
-      });
+      fill_hash(body, count);
       break;
     case Type::stream:
       fill_stream(values::Stream::of(body), count);
@@ -140,6 +157,12 @@ OwnedEntry large_entry(Type type, std::size_t count = kLargeCount) {
       break;
     case Type::array:
       values::ArrayBody::assign(body, large_array(count));
+      break;
+    case Type::t_digest:
+      values::OpaqueBody<Type::t_digest>::assign(body, large_t_digest(count));
+      break;
+    case Type::time_series:
+      values::SeriesBody::assign(body, large_series(count));
       break;
     case Type::vector_set:
       values::VectorSetBody::assign(body, large_vector_set(count / 4));
@@ -211,7 +234,15 @@ class LargeValueTest : public testing::TestWithParam<std::size_t> {
   const OwnedEntry entry_ = large_entry(type_);
 };
 
-INSTANTIATE_TEST_SUITE_P(Types, LargeValueTest, testing::Range<std::size_t>(0, values::kTypeCount));
+// A t-digest cannot become large.
+std::vector<std::size_t> types_with_large_values() {
+  std::vector<std::size_t> types;
+  for (std::size_t type = 0; type < values::kTypeCount; ++type)
+    if (static_cast<Type>(type) != Type::t_digest) types.push_back(type);
+  return types;
+}
+
+INSTANTIATE_TEST_SUITE_P(Types, LargeValueTest, testing::ValuesIn(types_with_large_values()));
 
 TEST_P(LargeValueTest, is_built_while_its_bytes_arrive) {
   const std::string snapshot = snapshot_of(*entry_);
@@ -282,7 +313,7 @@ TEST(ChecksumFormat, never_changes) {
     all += checksum_of(*large_entry(static_cast<Type>(type), 1000)).substr(0, 8) + " ";
   EXPECT_EQ(all,
             "e86557b8 bfd38aae 54a1dd85 60670e83 7e7fe364 3fee7d72 b62d2471 e8079ad5 d92f693e "
-            "a945268d dff7c5b3 af62e253 639ded41 3bd6eff9 ");
+            "a945268d dff7c5b3 af62e253 639ded41 3bd6eff9 65956465 aca3df69 ");
 }
 
 TEST(StringParts, unpack_matches_that_reach_into_earlier_parts) {

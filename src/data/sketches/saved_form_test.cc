@@ -149,8 +149,8 @@ TEST(SavedFormTest, figures_that_cannot_be_are_refused) {
         end.numbers({1, 1, 1}).real(0.5).text(slots).text(counters).text("a").end()}) {
     EXPECT_NE(loaded_filter(payload).error.find(" integrity check failed"), std::string::npos);
   }
-  ByHand series("TSDB-TYPE", 3);
-  EXPECT_NE(loaded_filter(series.end()).error.find("unsupported module type 'TSDB-TYPE'"),
+  ByHand unknown("latertype", 3);
+  EXPECT_NE(loaded_filter(unknown.end()).error.find("unsupported module type 'latertype'"),
             std::string::npos);
 }
 

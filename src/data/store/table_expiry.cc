@@ -1,6 +1,7 @@
 // Table: what it knows of the keys and the fields of hashes that expire, and of its collections.
 #include "data/store/bucket_chain.h"
 #include "data/store/table_set.h"
+#include "data/time_series/label_index.h"
 #include "data/values/hash_value.h"
 #include "data/values/stream.h"
 
@@ -35,12 +36,20 @@ void Table::count_rarities(const Entry& entry, std::int64_t more) const {
   if (stream.has_released()) owner_->count_rarity(Rarity::stream_with_released, more);
 }
 
+static bool is_series(const Entry& entry) { return entry.type() == values::Type::time_series; }
+static time_series::Series& series_in(const Entry& entry) {
+  return *entry.body().as<time_series::Series>();
+}
+
 void Table::announce_write(const Entry& entry) const {
+  if (is_series(entry)) return owner_->labels_of(*this).run_watchers();
   if (ValueObserver* const observer = owner_->observer())
     observer->before_write(owner_->number_of(*this), entry);
 }
 
 void Table::note_value(const Entry& entry) {
+  if (is_series(entry))
+    owner_->labels_of(*this).add(series_in(entry), entry.key(), context_->secret);
   if (ValueObserver* const observer = owner_->observer())
     observer->on_insertion(owner_->number_of(*this), entry);
   if (may_be_rare(entry.type())) return count_rarities(entry, 1);
@@ -48,6 +57,7 @@ void Table::note_value(const Entry& entry) {
 }
 
 void Table::forget_value(const Entry& entry) {
+  if (is_series(entry)) owner_->labels_of(*this).remove(series_in(entry));
   if (ValueObserver* const observer = owner_->observer())
     observer->before_removal(owner_->number_of(*this), entry);
   if (may_be_rare(entry.type())) return count_rarities(entry, -1);

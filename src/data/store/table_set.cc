@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "data/encodings/allocation_class.h"
+#include "data/time_series/label_index.h"
 
 namespace banyan::store {
 
@@ -19,12 +20,20 @@ TableSet::Content::Content(std::uint32_t count, const TableSet& owner, const Tab
     : tables(std::make_unique<Table[]>(count)),
       used(std::make_unique<std::atomic<std::uint64_t>[]>((count + 63) / 64)),
       soonest(std::make_unique<std::atomic<UnixMs>[]>(count)),
-      totals(count > context.partitions ? std::make_unique<Totals[]>(context.partitions)
-                                        : nullptr) {
+      totals(count > context.partitions ? std::make_unique<Totals[]>(context.partitions) : nullptr),
+      labels(std::make_unique<std::unique_ptr<time_series::LabelIndex>[]>(context.partitions)) {
   for (std::uint32_t i = 0; i < count; ++i) {
     tables[i].set_owner(owner, context);
     soonest[i].store(kNever, std::memory_order_relaxed);
   }
+}
+
+TableSet::Content::~Content() = default;
+
+time_series::LabelIndex& TableSet::labels_of(const Table& table) const {
+  auto& index = content()->labels[number_of(table) & (context_->partitions - 1)];
+  if (index == nullptr) index = std::make_unique<time_series::LabelIndex>();
+  return *index;
 }
 
 TableSet::TableSet(std::uint32_t tables, const TableContext& context)

@@ -16,6 +16,10 @@
 #include "data/store/table.h"
 #include "data/store/value_observer.h"
 
+namespace banyan::time_series {
+class LabelIndex;
+}
+
 namespace banyan::store {
 
 // Values that not every server can hold.
@@ -57,6 +61,11 @@ class TableSet {
   // Must be called alone on the node.
   void set_observer(std::unique_ptr<ValueObserver> observer) { observer_ = std::move(observer); }
 
+  // The labels of the time series in a partition, under its lock. Null until it has had a series.
+  time_series::LabelIndex* labels(unsigned partition) const {
+    return is_open() ? content()->labels[partition].get() : nullptr;
+  }
+
   // From now on the tables share `context` with others. Alone on the node.
   void join(const TableContext& context);
 
@@ -93,10 +102,12 @@ class TableSet {
   };
   struct Content {
     Content(std::uint32_t count, const TableSet& owner, const TableContext& context);
+    ~Content();
     std::unique_ptr<Table[]> tables;
     std::unique_ptr<std::atomic<std::uint64_t>[]> used;  // a bit for each table: it has keys
     std::unique_ptr<std::atomic<UnixMs>[]> soonest;      // of each table: see next_due()
     std::unique_ptr<Totals[]> totals;
+    std::unique_ptr<std::unique_ptr<time_series::LabelIndex>[]> labels;    // by partition
     mutable std::array<std::atomic<std::uint64_t>, kRarities> rarities{};  // numbers of keys
   };
 
@@ -128,6 +139,7 @@ class TableSet {
     content()->rarities[std::to_underlying(rarity)].fetch_add(static_cast<std::uint64_t>(more),
                                                               std::memory_order_relaxed);
   }
+  time_series::LabelIndex& labels_of(const Table& table) const;
   void set_used(const Table& table, bool is_used) const;
   void lower_soonest(const Table& table, UnixMs at) const {
     std::atomic<UnixMs>& soonest = content()->soonest[number_of(table)];

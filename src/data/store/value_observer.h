@@ -2,8 +2,8 @@
 // fed in this way, so that no code that loads, expires, evicts or moves keys has to know of them.
 //
 // Invariants   The TableSet owns its observer, which is therefore flushed, swapped and replaced
-//              together with the keys. Changes of strings, lists, sets and sorted sets are not
-//              reported.
+//              together with the keys. Changes of strings, lists, sets and sorted sets, and writes
+//              to time series, are not reported.
 // Threads      The caller holds the lock of the table's partition.
 #pragma once
 

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <random>
 
+#include "base/rng.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/rdb_shape.h"
 #include "data/persist/value_module.h"
@@ -115,7 +116,7 @@ TEST(TDigest, a_hundred_observations_are_kept_exactly) {
 }
 
 TEST(TDigest, queries_and_reloads_do_not_change_what_later_writes_give) {
-  std::mt19937_64 random(7);
+  Rng random(7);
   TDigest untouched({.compression = 10}), used({.compression = 10});
   for (int i = 0; i < 5000; ++i) {
     // Few different values and both zeros give many ties.

@@ -155,6 +155,7 @@ void prefetch_contents(Body body) {
 
 MemberProbe prefetch_member(Type type, Body body, Bytes member) {
   if (type == Type::bloom_filter) BloomBody::of(body).prefetch(member);
+  if (type == Type::time_series) prefetch_line(SeriesBody::of(body).samples().tail_address());
   const auto probe = [&](const auto& table, bool is_sorted_set) {
     const std::uint64_t hash = table.hash_of(member);
     table.prefetch_bucket(hash);

@@ -10,6 +10,7 @@
 #include "data/sketches/saved_form.h"
 #include "data/suggestions/recipe.h"
 #include "data/t_digests/t_digest.h"
+#include "data/time_series/series.h"
 #include "data/values/body.h"
 #include "data/values/document_body.h"
 #include "data/values/type.h"
@@ -51,9 +52,13 @@ struct ClassOf<Type::suggestions>
   static constexpr std::uint64_t kNewestVersion = 2;
 };
 template <>
+struct ClassOf<Type::array> : OpaqueClass<arrays::Array, arrays::array_loader, 0> {};
+template <>
 struct ClassOf<Type::t_digest> : OpaqueClass<t_digests::TDigest, t_digests::t_digest_loader, 0> {};
 template <>
-struct ClassOf<Type::array> : OpaqueClass<arrays::Array, arrays::array_loader, 0> {};
+struct ClassOf<Type::time_series>
+    : OpaqueClass<time_series::Series, time_series::series_loader, time_series::kSavedVersionMax> {
+};
 
 template <Type kOpaqueType>
 class OpaqueBody : public ClassOf<kOpaqueType> {
@@ -94,6 +99,7 @@ using BloomBody = OpaqueBody<Type::bloom_filter>;
 using CuckooBody = OpaqueBody<Type::cuckoo_filter>;
 using SketchBody = OpaqueBody<Type::count_min_sketch>;
 using TopKBody = OpaqueBody<Type::top_k>;
+using SeriesBody = OpaqueBody<Type::time_series>;
 using SuggestionsBody = OpaqueBody<Type::suggestions>;
 using VectorSetBody = OpaqueBody<Type::vector_set>;
 

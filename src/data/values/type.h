@@ -32,7 +32,8 @@ enum class Type : std::uint8_t {
   vector_set,
   suggestions,
   array,
-  t_digest
+  t_digest,
+  time_series
 };
 
 enum class Shape : std::uint8_t { string, list, set, sorted_set, hash, stream, opaque };
@@ -72,6 +73,55 @@ constexpr TypeDescription describe_filter(const char* name, std::string_view com
           .size_field = size_field};
 }
 
+// It has no module, because RedisBloom would draw other random numbers.
+inline constexpr TypeDescription kTopKType = {.name = "TopK-TYPE",
+                                              .command = "TOPK.ADD",
+                                              .capability = "filters",
+                                              .summary_command = "TOPK.INFO"};
+inline constexpr TypeDescription kDocumentType = {.name = "ReJSON-RL",
+                                                  .command = "JSON.SET",
+                                                  .capability = "banyan-json",
+                                                  .plural = "JSON documents"};
+inline constexpr TypeDescription kVectorSetType = {.name = "vectorset",
+                                                   .command = "VADD",
+                                                   .capability = "banyan-vector-sets",
+                                                   .plural = "vector sets",
+                                                   .is_in_redis_8 = true,
+                                                   .summary_command = "VINFO",
+                                                   .size_field = "size"};
+inline constexpr TypeDescription kSuggestionsType = {.name = "trietype0",
+                                                     .command = "FT.SUGADD",
+                                                     .capability = "banyan-suggestions",
+                                                     .plural = "suggestions",
+                                                     .summary_command = "FT.SUGLEN",
+                                                     .newer_commands = "ft.sug"};
+inline constexpr TypeDescription kArrayType = {.name = "array",
+                                               .command = "ARSET",
+                                               .capability = "banyan-arrays",
+                                               .plural = "arrays",
+                                               .is_in_redis_8 = true,
+                                               .rdb_type = 28,
+                                               .encoding = "sliced-array",
+                                               .summary_command = "ARINFO",
+                                               .size_field = "count",
+                                               .newer_commands = "ar"};
+inline constexpr TypeDescription kTDigestType = {.name = "TDIS-TYPE",
+                                                 .command = "TDIGEST.ADD",
+                                                 .capability = "banyan-t-digests",
+                                                 .plural = "t-digests",
+                                                 .module = "bf",
+                                                 .summary_command = "TDIGEST.INFO",
+                                                 .size_field = "Observations",
+                                                 .newer_commands = "tdigest."};
+inline constexpr TypeDescription kTimeSeriesType = {.name = "TSDB-TYPE",
+                                                    .command = "TS.ADD",
+                                                    .capability = "banyan-time-series",
+                                                    .plural = "time series",
+                                                    .module = "timeseries",
+                                                    .summary_command = "TS.INFO",
+                                                    .size_field = "totalSamples",
+                                                    .newer_commands = "ts."};
+
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
 constexpr TypeDescription describe(Type type) {
@@ -94,51 +144,20 @@ constexpr TypeDescription describe(Type type) {
       return describe_filter("MBbloomCF", "CF.ADD", "CF.INFO", "Number of items inserted");
     case Type::count_min_sketch:
       return describe_filter("CMSk-TYPE", "CMS.INCRBY", "CMS.INFO");
-    case Type::top_k:  // without a module, because RedisBloom would draw other random numbers
-      return {.name = "TopK-TYPE",
-              .command = "TOPK.ADD",
-              .capability = "filters",
-              .summary_command = "TOPK.INFO"};
+    case Type::top_k:
+      return kTopKType;
     case Type::document:
-      return {.name = "ReJSON-RL",
-              .command = "JSON.SET",
-              .capability = "banyan-json",
-              .plural = "JSON documents"};
+      return kDocumentType;
     case Type::vector_set:
-      return {.name = "vectorset",
-              .command = "VADD",
-              .capability = "banyan-vector-sets",
-              .plural = "vector sets",
-              .is_in_redis_8 = true,
-              .summary_command = "VINFO",
-              .size_field = "size"};
+      return kVectorSetType;
     case Type::suggestions:
-      return {.name = "trietype0",
-              .command = "FT.SUGADD",
-              .capability = "banyan-suggestions",
-              .plural = "suggestions",
-              .summary_command = "FT.SUGLEN",
-              .newer_commands = "ft.sug"};
-    case Type::t_digest:
-      return {.name = "TDIS-TYPE",
-              .command = "TDIGEST.ADD",
-              .capability = "banyan-t-digests",
-              .plural = "t-digests",
-              .module = "bf",
-              .summary_command = "TDIGEST.INFO",
-              .size_field = "Observations",
-              .newer_commands = "tdigest."};
+      return kSuggestionsType;
     case Type::array:
-      return {.name = "array",
-              .command = "ARSET",
-              .capability = "banyan-arrays",
-              .plural = "arrays",
-              .is_in_redis_8 = true,
-              .rdb_type = 28,
-              .encoding = "sliced-array",
-              .summary_command = "ARINFO",
-              .size_field = "count",
-              .newer_commands = "ar"};
+      return kArrayType;
+    case Type::t_digest:
+      return kTDigestType;
+    case Type::time_series:
+      return kTimeSeriesType;
   }
   return {nullptr};
 }

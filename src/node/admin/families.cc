@@ -11,7 +11,7 @@ std::span<const commands::Family> node_families() {
       function_commands(),  info_commands(),        latency_commands(),  memory_commands(),
       migration_commands(), persistence_commands(), quorum_commands(),   replication_commands(),
       script_commands(),    server_commands(),      shutdown_commands(), slowlog_commands(),
-      hotkeys_commands(),   search_commands(),      custody_commands(),
+      hotkeys_commands(),   search_commands(),      custody_commands(),  label_query_commands(),
   };
   return families;
 }

@@ -141,6 +141,7 @@ bool ParallelWrites::is_write_of_one_share(const commands::Session& session,
       });
   if (spec == nullptr || !has(spec->flags, Flag::write) || !is_one_share ||
       has(spec->flags, Flag::exclusive | Flag::main_worker | Flag::moves_keys | Flag::blocking) ||
+      (has(spec->flags, Flag::follows_links) && !shared_.keyspace.has_slots()) ||
       request.end - request.begin > kRunPieceBytesMax)
     return false;
   const std::span<const Bytes> words = batch_.words(request);

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include "data/persist/saved_indexes.h"
-#include <algorithm>
-#include <iterator>
 
 #include "base/spare_room.h"
 #include "commands/lfu.h"

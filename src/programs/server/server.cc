@@ -182,47 +182,6 @@ void Server::start_workers() {
   log_.set_on_append([this] { wake_main(); });
 }
 
-void Server::apply_limits() {
-  const config::Settings& s = settings();
-  limits_.requests.bulk_max = static_cast<std::size_t>(s.limits.bulk_bytes);
-  limits_.query_buffer_bytes = static_cast<std::size_t>(s.limits.query_buffer_bytes);
-  limits_.normal_output = s.limits.normal_output;
-  limits_.pubsub_output = s.limits.pubsub_output;
-  limits_.idle_timeout = s.network.idle_timeout;
-  apply_budget();
-  shared_.string_bytes_max = static_cast<std::size_t>(s.limits.bulk_bytes);
-  users_.set_channels_default(s.security.pubsub_default == config::PubsubDefault::all_channels);
-  denials_.with_log(
-      [&](users::DenialLog& log) { log.set_length_max(s.security.acl_log_length_max); });
-  policy_.replica_read_only = s.replication.read_only;
-  policy_.serve_stale_data = s.replication.serve_stale_data;
-  policy_.imports = s.replication.import_mode;
-  policy_.refresh();
-  long_scripts_.set_threshold(s.limits.busy_reply_threshold);
-  logger_.set_level(s.logging.level);
-  shared_.track_latency = s.logging.latency_tracking;
-  slow_log_.set_lengths_max({s.logging.slow_log_length_max, s.logging.large_request_length_max,
-                             s.logging.large_reply_length_max});
-  set_slow_thresholds();
-  set_key_events();
-  shared_.tracking.set_limit(static_cast<std::uint64_t>(s.limits.tracking_table_keys));
-  main_worker().dispatcher().limit_tracking();
-  const bool counts_slots = s.cluster.enabled && s.cluster.slot_stats.bits != 0;
-  shared_.observation.configure(counts_slots, s.logging.large_request_bytes,
-                                s.logging.large_reply_bytes);
-  for (const auto& worker : workers_) {
-    worker->dispatcher().stats().count_slots(counts_slots ? dispatch::kClusterSlots : 0);
-    commands::Context& context = worker->dispatcher().context();
-    // Not the rest of the limits, which are no settings.
-    static_cast<config::Encodings&>(context.limits) = s.encodings;
-    context.limits.table_secret = keyspace_.secret();
-    context.rdb_format = s.persistence.rdb_format;
-    context.lua_legacy_results = s.limits.lua_legacy_results;
-    context.expiry_deletion = s.memory.lazy_expire ? "UNLINK" : "DEL";
-    context.own_deletion = s.memory.lazy_server_del ? "UNLINK" : "DEL";
-  }
-}
-
 // This function and the next run alone on the node.
 void Server::apply_budget() {
   transit_.disk().on_settings();

@@ -58,7 +58,14 @@ Coordinator::Coordinator(Words command, Settings settings, Instant now, UnixMs u
     : words_(std::move(command)), settings_(std::move(settings)), unix_now_(unix_now), began_(now) {
   const std::vector<Bytes> words = views_of(words_);
   Duration timeout = settings_.timeout;
-  if (lists_catalog(words[0])) {
+  if (time_series::is_label_query(words[0])) {
+    command_ = Command::series;
+    Result<time_series::LabelQuery> query = time_series::parse_label_query(words);
+    if (!query) error_ = query.error();
+    if (query)
+      series_ = std::make_unique<SeriesMerge>(*std::move(query), settings_.protocol,
+                                              settings_.key_permit);
+  } else if (lists_catalog(words[0])) {
     command_ = Command::list;
   } else if (equals_ignoring_case(words[0], "FT.INFO")) {
     command_ = Command::info;
@@ -130,7 +137,7 @@ Words Coordinator::ask_for_part(const Layout::Shard& shard) const {
   const std::string scope =
       Scope{layout_.slot_count, layout_.map_version, shard.slots & missing_}.encode();
   if (change_) return {"FT._PURGE", scope, *change_->purged};
-  Words words{"FT._PART", scope};
+  Words words{command_ == Command::series ? "TS._PART" : "FT._PART", scope};
   words.insert(words.end(), words_.begin(), words_.end());
   return words;
 }
@@ -269,6 +276,7 @@ Result<Coordinator::Next> Coordinator::combine() {
     phase_ = Phase::comparing;
     return Next::round;
   }
+  if (command_ == Command::series) return work(deadline_);
   TRY(catalog_, Catalog::decode(parts_[0].catalog));
   const Catalog::Named* const index = catalog_.find_index(words_[1]);
   if (index == nullptr) return no_such_index(words_[0], words_[1]);
@@ -315,8 +323,9 @@ Result<bool> Coordinator::run_pipeline() {
 Coordinator::Next Coordinator::work(Instant now) {
   if (now > deadline_) return settle(fail_as_redis("Timeout limit was reached"));
   return settle([&]() -> Result<Next> {
-    TRY(const bool is_done, run_pipeline());
-    TRY_DO(holding_.resize(part_bytes_ + pipeline_->memory_bytes()));
+    TRY(const bool is_done, series_ ? series_->advance(parts_) : run_pipeline());
+    TRY_DO(holding_.resize(series_ ? series_->memory_bytes(parts_)
+                                   : part_bytes_ + pipeline_->memory_bytes()));
     return is_done ? Next::answer : Next::work;
   }());
 }
@@ -333,6 +342,8 @@ void Coordinator::write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes
       return;
     case Command::info:
       return write_info(reply, *catalog_.find_index(words_[1]), figures_);
+    case Command::series:
+      return series_->write(reply);
     case Command::query:
       break;
   }

@@ -1,5 +1,6 @@
-// Coordinator: carries out one search command on all shards of a deployment. It is a core without
-// I/O. The nodes of a cluster and the proxy each have a driver for it.
+// Coordinator: carries out one search command, or one query over the labels of time series, on all
+// shards of a deployment. It is a core without I/O.
+// The nodes of a cluster and the proxy each have a driver for it.
 //
 // How it works  The coordinator works in *rounds*, in which it sends one request to each of some
 //               shards and waits for all their replies.
@@ -24,6 +25,7 @@
 #include <functional>
 
 #include "resp/value.h"
+#include "search/coordinator/series_merge.h"
 #include "search/requests/cursors.h"
 #include "search/requests/parts.h"
 #include "search/schema/changes.h"
@@ -56,6 +58,9 @@ class Coordinator {
     Account account = {};
     Permit permit = {};
     Defaults defaults = {};
+    // These two are for queries over the labels of time series.
+    KeyPermit key_permit = {};
+    resp::Protocol protocol = resp::Protocol::resp2;
   };
   struct Ask {
     std::size_t shard;  // its position in the layout
@@ -81,7 +86,7 @@ class Coordinator {
   void write_answer(resp::ReplyWriter& reply, Cursors& cursors, Bytes user, Instant now);
 
  private:
-  enum class Command : std::uint8_t { query, info, list, change };
+  enum class Command : std::uint8_t { series, query, info, list, change };
   enum class Phase : std::uint8_t { gathering, comparing, deciding, merging };
 
   Words ask_for_part(const Layout::Shard& shard) const;
@@ -123,6 +128,7 @@ class Coordinator {
 
   Request request_;
   std::optional<Pipeline> pipeline_;
+  std::unique_ptr<SeriesMerge> series_;
   std::size_t pushed_bytes_ = 0;  // of the rows of the first part
   std::uint64_t total_ = 0;
   std::vector<tree::Tree> profiles_;

@@ -29,4 +29,13 @@ inline Permit permit_for(std::shared_ptr<const users::User> user, commands::Foun
   };
 }
 
+inline KeyPermit key_permit_for(std::shared_ptr<const users::User> user, unsigned database) {
+  return [user = std::move(user), database](Bytes key) -> Result<> {
+    if (user->rights().may_read(key, database)) return {};
+    return fail(Errc::custom,
+                "NOPERM TSDB: current user doesn't have read permission to one or more keys that "
+                "match the specified filter");
+  };
+}
+
 }  // namespace banyan::search

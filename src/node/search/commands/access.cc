@@ -29,6 +29,17 @@ search::Permit permit_of(const commands::Call& call) {
                             call.db.number());
 }
 
+search::KeyPermit key_permit_of(const commands::Call& call) {
+  if (!call.session.is_limited()) return nullptr;
+  return search::key_permit_for(std::static_pointer_cast<const users::User>(call.session.user),
+                                call.db.number());
+}
+
+search::Scope whole_scope(Node& node) {
+  if (!node.shared().routes.is_on()) return {};
+  return {.slot_count = search::kClusterSlots, .slots = ~search::Slots()};
+}
+
 std::string user_name_of(const commands::Call& call) {
   return call.session.user == nullptr ? "" : call.session.user->name;
 }

@@ -85,7 +85,8 @@ Result<> coordinate(commands::Call& call) {
       [&node, words = std::move(words),
        settings = search::Coordinator::Settings{node.settings().limits.search_timeout,
                                                 node.search().account(), permit_of(call),
-                                                defaults_of(call)},
+                                                defaults_of(call), key_permit_of(call),
+                                                call.reply.protocol()},
        client = ClusterErrand::Client{reply, user_name_of(call), call.db.number()}]() mutable {
         std::make_shared<ClusterErrand>(node, std::move(words), std::move(settings),
                                         std::move(client))

@@ -36,10 +36,13 @@ bool needs_coordinator(commands::Call& call);
 // Blocks the client until the shards of the cluster have answered (cluster_errand.cc).
 Result<> coordinate(commands::Call& call);
 
-// The result checks the rights of the call's user, also after the call has ended. It must be used
-// inside the gate.
+// These two results check the rights of the call's user, also after the call has ended. They must
+// be used inside the gate.
 search::Permit permit_of(const commands::Call& call);
+search::KeyPermit key_permit_of(const commands::Call& call);
 std::string user_name_of(const commands::Call& call);
+// In a cluster, a node answers alone only while it has all slots.
+search::Scope whole_scope(Node& node);
 // Narrows the scope to the slots for which this node has all keys at this moment. The caller holds
 // all partitions, or reads them shared.
 search::Scope answerable(Node& node, search::Scope scope, Instant now);

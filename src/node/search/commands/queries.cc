@@ -9,12 +9,6 @@
 namespace banyan::node {
 namespace {
 
-// In a cluster, a node answers alone only while it has all slots.
-search::Scope whole_scope(Node& node) {
-  if (!node.shared().routes.is_on()) return {};
-  return {.slot_count = search::kClusterSlots, .slots = ~search::Slots()};
-}
-
 class LocalQuery final : public commands::LongCommand {
  public:
   // `words` are those of the query. With a scope, the reply is a search::Part.

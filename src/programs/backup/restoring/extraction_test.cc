@@ -150,12 +150,12 @@ TEST_F(ExtractionTest, keys_of_a_slot_that_has_left_a_shard_do_not_come_back) {
 }
 
 TEST_F(ExtractionTest, a_command_that_cannot_be_replayed_is_named) {
-  add_shard({"{t}k"}, {{"TS.ADD", "{t}doc", "1", "1"}, {"APPEND", "{t}k", "!"}},
+  add_shard({"{t}k"}, {{"TS.LATER", "{t}doc", "1", "1"}, {"APPEND", "{t}k", "!"}},
             {.offset = 2, .late_offset = 2, .slots = the_slot_});
-  EXPECT_TRUE(restored().starts_with("the command TS.ADD \"{t}doc\"")) << restored();
+  EXPECT_TRUE(restored().starts_with("the command TS.LATER \"{t}doc\"")) << restored();
   EXPECT_EQ(restored(true), "{t}k={t}k! ");
   EXPECT_EQ(restored(false, {{"*k"}}), "{t}k={t}k! ");
-  EXPECT_TRUE(restored(false, {{"*doc"}}).starts_with("the command TS.ADD"));
+  EXPECT_TRUE(restored(false, {{"*doc"}}).starts_with("the command TS.LATER"));
 }
 
 TEST(Piecewise, a_temporary_name_has_the_prefix_and_the_slot_of_its_key) {

@@ -29,8 +29,10 @@ class ShardAnswer final : public client::Answer {
     const std::unique_ptr<ShardAnswer> self(this);
     std::vector<resp::Value> values;
     const Result<> parsed = resp::ReplyParser({.bulk_max = SIZE_MAX / 2}).feed(reply, values);
-    on_reply_(parsed ? Result<resp::Value>(std::move(values.at(0)))
-                     : std::unexpected(parsed.error()));
+    if (!parsed) return on_reply_(std::unexpected(parsed.error()));
+    Result<resp::Value> answer;
+    *answer = std::move(values.at(0));
+    on_reply_(answer);
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<ShardAnswer> self(this);
@@ -179,10 +181,13 @@ void coordinate_search(const Call& call) {
       std::min(request_timeout(client.login()), kSearchTimeoutMax),
       client.worker().common().search_account,
       [](const search::Definition&, bool) { return Result<>(); }};
-  if (auto user = limited_user_of(client))
+  settings.protocol = call.protocol() == 3 ? resp::Protocol::resp3 : resp::Protocol::resp2;
+  if (const auto user = limited_user_of(client)) {
     settings.permit = search::permit_for(
-        std::move(user), client.worker().common().user_file->registry().resolve(call.words()),
-        call.words(), 0);
+        user, client.worker().common().user_file->registry().resolve(call.words()), call.words(),
+        0);
+    settings.key_permit = search::key_permit_for(user, 0);
+  }
   PendingReply& pending = begin_server_call(client, call.request, call.request.raw.size());
   follow_write(client, pending, call.request.facts);
   client.replies().hold_up_later_requests();
@@ -204,7 +209,7 @@ void run_search_command(const Call& call) {
     follow_write(client, pending, &facts);
     client.replies().hold_up_later_requests();
     (new PlainSearch(call, pending))->start();
-  } else if (facts.name.starts_with("ft._") && facts.name != "ft._list") {
+  } else if (facts.name.contains("._") && facts.name != "ft._list") {
     call.reply_error(
         fmt::format("ERR {} needs a connection to a server, not to a proxy", upper(facts.name)));
   } else if (facts.name.starts_with("ft.cursor")) {

@@ -24,6 +24,7 @@ KeyNames find_key_names(const client::CommandFacts* facts) {
 bool ignores_prefixes(const client::CommandFacts& facts) {
   return is_any_of(facts, {"clusterscan", "dbsize", "fcall", "fcall_ro", "flushall", "flushdb",
                            "migrate", "randomkey", "swapdb", "trimslots"}) ||
+         client::is_search(facts) ||
          (facts.name.starts_with("ft.") && !facts.name.starts_with("ft.sug"));
 }
 

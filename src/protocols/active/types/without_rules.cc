@@ -41,6 +41,7 @@ Result<> write_at_home(Call& call, const Rules& rules) {
   for (const commands::KeyPosition& key : keys)
     if (!has(key.flags, commands::KeyFlag::ro))
       TRY_DO(rules.check_home(call, call.arg(key.word), name));
+  if (call.spec.name == "ts.madd") return run_handler(call);  // it logs one TS.ADD for each sample
   if (keys.size() > 1 || keys[0].word != 1) return write_whole(call, rules);
   TRY(const bool has_changed, changes(call));
   const store::Entry* const entry = call.db.peek(call.key());

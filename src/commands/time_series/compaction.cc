@@ -1,0 +1,212 @@
+#include "commands/time_series/compaction.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "commands/time_series/links.h"
+
+namespace banyan::series_commands {
+namespace {
+
+using commands::Database;
+using commands::EventKind;
+using time_series::Accumulator;
+using time_series::Added;
+using time_series::Aggregator;
+using time_series::Bucket;
+using time_series::Cursor;
+using time_series::Rule;
+using time_series::TimeRange;
+
+// Returns what `empty` gathers from the stored samples of the bucket.
+Accumulator gather(const Series& source, const Bucket& bucket, Accumulator empty) {
+  const Timestamp horizon = source.horizon();
+  if (empty.aggregator == Aggregator::twa)
+    for (const Sample& before :
+         first_numbers(source.samples(), {horizon, bucket.start - 1}, true, 1))
+      empty.begin_at(static_cast<std::uint64_t>(bucket.start), before);
+  Cursor cursor(source.samples(), {std::max(bucket.start, horizon), bucket.last_time()});
+  for (std::span<Sample> some = cursor.next(); !some.empty(); some = cursor.next()) empty.add(some);
+  return empty;
+}
+
+// A rule saves plain sums, in which the digits of a small variance of large values cancel. It is
+// then computed from the samples, unless some of them have expired.
+double result_so_far(const Series& source, const Rule& rule) {
+  const Accumulator& running = rule.gathered;
+  if (!running.is_imprecise()) return running.result();
+  const Accumulator again =
+      gather(source, *rule.open, {.aggregator = running.aggregator, .is_shifted = true});
+  return (again.count == running.count ? again : running).result();
+}
+
+}  // namespace
+
+std::span<Rule> Compaction::rules() {
+  if (source_.links() == nullptr) return {};
+  return source_.links_to_change().rules;
+}
+
+Series* Compaction::writable_destination(const Rule& rule) {
+  const Database::Place place = find_destination(call_.db, source_, rule);
+  return place ? &writable(call_.db, place) : nullptr;
+}
+
+void Compaction::put(const Rule& rule, Series& destination, Sample sample) {
+  const Added added = destination.add(sample, config::DuplicatePolicy::last);
+  if (added > Added::replaced) return;
+  const store::Key key = call_.db.key(rule.destination);
+  added == Added::appended ? call_.db.changed(key, EventKind::module, "ts.add:dest")
+                           : call_.db.changed_quietly(key);
+  if (call_.effects().wanted())
+    changes_.push_back({&rule, &destination, {sample.time, sample.time}, false});
+}
+
+bool Compaction::erase(const Rule& rule, Series& destination, TimeRange range) {
+  if (destination.erase(range.from, range.to) == 0) return false;
+  call_.db.changed_quietly(call_.db.key(rule.destination));
+  if (call_.effects().wanted()) changes_.push_back({&rule, &destination, range, true});
+  return true;
+}
+
+// Only what has remained of the changes is logged, so that a replica need not repeat any step.
+void Compaction::log_changes() {
+  for (const auto& [rule, destination, range, is_erased] : std::exchange(changes_, {})) {
+    const std::string from = std::to_string(range.from);
+    if (is_erased) {
+      call_.effects().instead({"TS.DEL", rule->destination, from, std::to_string(range.to)});
+    } else if (const std::optional<double> value = destination->samples().find(range.from);
+               value && range.from >= destination->horizon()) {
+      // Redis reads no "inf", so an overflow reaches its replicas only through their own rules.
+      if (std::isinf(*value)) continue;
+      call_.effects().instead({"TS.ADD", rule->destination, from,
+                               std::isnan(*value) ? "nan" : format_double(*value), "ON_DUPLICATE",
+                               "LAST"});
+    }
+  }
+}
+
+// When a late sample adds the newest bucket of a destination, Redis does not note its time, and
+// would store it again for a TS.ADD that came afterwards.
+void Compaction::log_with(std::span<const Bytes> command) {
+  if (is_late_) log_changes();
+  call_.effects().instead(command);
+  log_changes();
+}
+
+// ---- New samples.
+
+void Compaction::close_bucket(Rule& rule, Series& destination, Sample next) {
+  const Accumulator closed = rule.gathered;
+  const bool is_twa = closed.aggregator == Aggregator::twa;
+  if (closed.count != 0)
+    put(rule, destination,
+        {rule.open->start, is_twa && !std::isnan(next.value)
+                               ? closed.result_until(rule.open->end, next)
+                               : result_so_far(source_, rule)});
+  rule.open = rule.bucket_of(next.time);
+  rule.gathered = {closed.aggregator};
+  if (is_twa && closed.count != 0)
+    rule.gathered.begin_at(static_cast<std::uint64_t>(rule.open->start), closed.last);
+}
+
+void Compaction::feed(Rule& rule, Series& destination, Sample sample) {
+  if (!rule.open->ends_after(sample.time)) close_bucket(rule, destination, sample);
+  rule.gathered.add(sample);
+}
+
+void Compaction::after_append(Sample sample, Timestamp last_time) {
+  for (Rule& rule : rules()) {
+    if (!rule.open) rule.open = rule.bucket_of(sample.time);
+    if (rule.open->ends_after(sample.time)) [[likely]] {
+      rule.gathered.add(sample);
+      continue;
+    }
+    Series* const destination = writable_destination(rule);
+    if (destination == nullptr) continue;
+    if (!rule.open->ends_after(last_time)) {
+      Cursor missed(source_.samples(),
+                    {std::max(rule.open->last_time() + 1, source_.horizon()), last_time});
+      for (std::span<Sample> some = missed.next(); !some.empty(); some = missed.next())
+        for (const Sample& each : some) feed(rule, *destination, each);
+    }
+    feed(rule, *destination, sample);
+  }
+}
+
+// ---- Changes of the past.
+
+void Compaction::gather_again(Rule& rule, const Bucket& bucket) {
+  rule.open = bucket;
+  rule.gathered = gather(source_, bucket, {rule.gathered.aggregator});
+}
+
+// If some samples of the bucket have expired, the value that was computed with them is the better.
+void Compaction::write_again(const Rule& rule, Series& destination, const Bucket& bucket) {
+  if (bucket.start < source_.horizon() && destination.samples().find(bucket.start)) return;
+  const Accumulator all =
+      gather(source_, bucket, {.aggregator = rule.gathered.aggregator, .is_shifted = true});
+  if (all.count == 0) return void(erase(rule, destination, {bucket.start, bucket.start}));
+  double value = all.result();
+  if (all.aggregator == Aggregator::twa)
+    for (const Sample& next : first_numbers(source_.samples(), {bucket.last_time() + 1}, false, 1))
+      value = all.result_until(bucket.end, next);
+  put(rule, destination, {bucket.start, value});
+}
+
+void Compaction::after_late_sample(Sample sample, bool is_new) {
+  is_late_ = true;
+  for (Rule& rule : rules()) {
+    const Bucket bucket = rule.bucket_of(sample.time);
+    const Bucket open = rule.open.value_or(rule.bucket_of(source_.samples().last().time));
+    if (bucket.start < open.start) {
+      if (Series* const destination = writable_destination(rule))
+        write_again(rule, *destination, bucket);
+    } else if (bucket.start == open.start) {
+      rule.open&& is_new&& rule.gathered.ignores_order() ? rule.gathered.add(sample)
+                                                         : gather_again(rule, open);
+    }
+  }
+}
+
+void Compaction::erase_for_rule(Rule& rule, Series& destination, TimeRange range,
+                                Timestamp last_time) {
+  const Bucket open = rule.open.value_or(rule.bucket_of(last_time));
+  const Bucket first = rule.bucket_of(range.from), last = rule.bucket_of(range.to);
+  if (first.start < open.start) {
+    (void)erase(rule, destination, {first.last_time() + 1, last.start - 1});
+    write_again(rule, destination, first);
+    if (last.start < open.start && last.start != first.start) write_again(rule, destination, last);
+  }
+  if (!rule.open || range.to < open.start || !open.ends_after(range.from)) return;
+  gather_again(rule, open);
+  if (!source_.samples().empty() && source_.samples().last().time >= open.start) return;
+  // The open bucket has lost all its samples, so the one before it is opened again.
+  rule.open.reset();
+  rule.gathered = {rule.gathered.aggregator};
+  if (source_.samples().empty()) return;
+  const Bucket newest = rule.bucket_of(source_.samples().last().time);
+  if (erase(rule, destination, {newest.start, newest.start})) gather_again(rule, newest);
+}
+
+void Compaction::after_erase(TimeRange range, Timestamp last_time) {
+  if (range.from > range.to) return;
+  for (Rule& rule : rules()) {
+    if (Series* const destination = writable_destination(rule))
+      erase_for_rule(rule, *destination, range, last_time);
+    else if (rule.open && range.to >= rule.open->start && rule.open->ends_after(range.from))
+      gather_again(rule, Bucket(*rule.open));
+  }
+}
+
+std::optional<Sample> latest_sample(Database& db, const Series& destination) {
+  const Database::Place place = find_source(db, destination);
+  if (!place) return std::nullopt;
+  const Series& source = series_at(place);
+  const Rule& rule =
+      *std::ranges::find(source.links()->rules, destination.identity().name(), &Rule::destination);
+  if (!rule.open || rule.gathered.count == 0) return std::nullopt;
+  return Sample{rule.open->start, result_so_far(source, rule)};
+}
+
+}  // namespace banyan::series_commands

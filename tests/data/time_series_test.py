@@ -1,0 +1,227 @@
+"""Time series and their rules on replicas, in files and backups, and across shards and sites."""
+import random
+import threading
+
+from backup.ledger import url
+from backup.log_test import QUICK
+from cluster.slot_migration_test import move, wait_over
+from lib.aof import SETTINGS, wait_rewritten
+from lib.backup import Destination, Recorder
+from lib.cluster import ClusterClient, make_cluster, slot_of
+from lib.nodes import Nodes
+from lib.proxy import start_proxy, url_of
+from lib.relay import Relay
+from lib.resp import ReplyError
+from lib.sites import Sites
+from lib.wait import wait_until
+from relay.copies import rows_of, wait_equal, wait_passed
+from relay.shards_test import PATIENT
+
+AGGREGATORS = ("avg", "max", "count", "first", "last", "std.s", "twa")
+SOURCES = ("{b}raw", "{c}raw", "{a}raw")
+QUERIES = [
+    ("TS.QUERYINDEX", "kind=(raw,avg)"),
+    ("TS.MGET", "LATEST", "WITHLABELS", "FILTER", "all=yes", "kind!=max"),
+    ("TS.MRANGE", "-", "+", "SELECTED_LABELS", "kind", "FILTER", "all=yes"),
+    ("TS.MREVRANGE", 0, "+", "COUNT", 9, "AGGREGATION", "sum", 70, "FILTER", "all=yes",
+     "GROUPBY", "kind", "REDUCE", "max")]
+
+
+def create(client, source: str) -> None:
+    client.call("TS.CREATE", source, "CHUNK_SIZE", 64, "DUPLICATE_POLICY", "SUM",
+                "LABELS", "all", "yes", "kind", "raw")
+    for name in AGGREGATORS:
+        client.call("TS.CREATE", f"{source}:{name}", "LABELS", "all", "yes", "kind", name)
+        client.call("TS.CREATERULE", source, f"{source}:{name}", "AGGREGATION", name, 50)
+
+
+class Samples:
+    """Writes new samples, late ones and duplicates, and deletes some."""
+
+    def __init__(self, seed: int = 1, sources: tuple[str, ...] = SOURCES):
+        self.draw, self.now, self.sources = random.Random(seed), 100, sources
+
+    def write(self, client, count: int = 200) -> None:
+        for _ in range(count):
+            self.now += self.draw.randint(1, 15)
+            key, value = self.draw.choice(self.sources), self.draw.randint(-50, 50)
+            past = self.now - self.draw.randint(0, 100)
+            client.call(*self.draw.choices(
+                [("TS.ADD", key, self.now, value), ("TS.ADD", key, past, value),
+                 ("TS.MADD", key, self.now, value, key, past, 1), ("TS.DEL", key, past, past + 30),
+                 ("TS.INCRBY", key, value, "TIMESTAMP", self.now)], (10, 3, 3, 1, 2))[0])
+
+
+def started(client, seed: int = 1) -> Samples:
+    for source in SOURCES:
+        create(client, source)
+    samples = Samples(seed)
+    samples.write(client)
+    return samples
+
+
+def answers(node) -> list:
+    return [node.call(*query) for query in QUERIES]
+
+
+def test_a_destination_has_what_a_query_computes_from_its_source(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    started(node).write(node, 1500)
+    for source in SOURCES:
+        for name in ("avg", "max", "count", "first", "last"):
+            assert node.call("TS.RANGE", f"{source}:{name}", "-", "+", "LATEST") == \
+                node.call("TS.RANGE", source, "-", "+", "AGGREGATION", name, 50), (source, name)
+
+
+def test_a_late_replica_and_a_restarted_server_have_the_same_series(nodes: Nodes):
+    for preamble in ("yes", "no"):
+        primary = nodes.banyan(threads=2, aof_use_rdb_preamble=preamble,
+                               ts_compaction_policy="min:20m:1d", **SETTINGS)
+        replica = nodes.banyan(threads=2, ts_duplicate_policy="first", ts_retention_policy=5,
+                               enable_debug_command="yes")
+        samples = started(primary)
+        replica.call("REPLICAOF", *primary.address.split(":"))
+        primary.call("BGREWRITEAOF")
+        samples.write(primary)
+        replica.wait_link_up()
+        wait_rewritten(primary)
+        samples.write(primary)
+        for time in (1, 30, "*"):
+            primary.call("TS.ADD", "by policy", time, 1)
+        primary.call("RENAME", "{a}raw:avg", "renamed")
+        samples.write(primary)
+        nodes.wait_in_step(primary, replica)
+        expected = rows_of(primary), answers(primary), primary.call("DEBUG", "DIGEST")
+        for node in (replica, primary.restart()):
+            assert (rows_of(node), answers(node), node.call("DEBUG", "DIGEST")) == expected
+
+
+def test_a_query_sees_all_series_at_one_moment(nodes: Nodes):
+    node, is_over = nodes.banyan(threads=4), threading.Event()
+    keys = [f"series{number}" for number in range(3000)]
+    node.client().pipeline([("TS.ADD", key, 1, 0, "DUPLICATE_POLICY", "SUM", "LABELS", "a", 1)
+                            for key in keys])
+
+    def write() -> None:
+        with node.client() as client:
+            while not is_over.is_set():
+                client.call("TS.MADD", *(word for key in keys[::100] for word in (key, 1, 1)))
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        for _ in range(20):
+            values = {name.decode(): sample[1] for name, _, sample
+                      in node.call("TS.MGET", "FILTER", "a=1")}
+            assert len(values) == len(keys) and len({values[key] for key in keys[::100]}) == 1
+    finally:
+        is_over.set()
+        writer.join()
+
+
+def test_nodes_and_proxies_answer_for_all_shards_as_one_server_does(nodes: Nodes):
+    model, shards = nodes.banyan(), [nodes.banyan() for _ in range(3)]
+    primaries, _ = make_cluster(nodes, 3, 0, **PATIENT)
+    of_cluster = start_proxy(nodes, f"redis+cluster://{primaries[0].address}")
+    of_ring = start_proxy(nodes, *map(url_of, shards), "--ring", "modula:md5", "--hash-tag", "{}")
+    for node in (model, of_cluster, of_ring):
+        started(node)
+    assert all(node.call("DBSIZE") for node in primaries)
+    for node in (of_cluster, of_ring, *primaries):
+        assert answers(node) == answers(model)
+    assert "CROSSSLOT" in of_cluster.error_of("TS.CREATERULE", "{a}raw", "{b}raw", "AGGREGATION",
+                                              "max", 1)
+    primaries[2].kill()
+    assert of_cluster.error_of(*QUERIES[0])
+
+
+def test_rules_and_a_large_series_move_with_their_slot(nodes: Nodes):
+    model = nodes.banyan()
+    (source, target), _ = make_cluster(nodes, 2, 0, **PATIENT)
+    cluster = ClusterClient(source, target)
+    ours, theirs = started(cluster), started(model)
+    fill = "for i = ARGV[1], ARGV[1] + 9999 do redis.call('TS.ADD', KEYS[1], i, i * i / 7) end"
+    for node in (source, model):
+        node.call("TS.CREATE", "{b}large")
+        node.call("TS.CREATE", "{b}sums")
+        node.call("TS.CREATERULE", "{b}large", "{b}sums", "AGGREGATION", "sum", 30_000)
+        for first in range(1, 200_000, 10_000):
+            node.call("EVAL", fill, 1, "{b}large", first)
+    move(source, target, slot_of("b"), slot_of("b"))
+    ours.write(cluster)
+    wait_over(source)
+    ours.write(cluster)
+    theirs.write(model, 400)
+    for node in (target, model):
+        node.call("TS.ADD", "{b}large", 300_000, 1)
+    assert "ts._piece" in str(target.info("commandstats"))
+    assert answers(source) == answers(model)
+    for key in ("{b}large", "{b}sums", "{b}raw"):
+        assert target.call("DUMP", key) == model.call("DUMP", key)
+
+
+def test_a_rule_rests_while_its_destination_is_away(nodes: Nodes):
+    node, model = nodes.banyan(), nodes.banyan()
+    for each in (node, model):
+        create(each, "raw")
+        each.call("TS.ADD", "raw", 1, 1)
+    payload = node.call("DUMP", "raw:avg")
+    node.call("DEL", "raw:avg")
+    for time in range(20, 300, 20):
+        if time == 200:
+            node.call("RESTORE", "raw:avg", 0, payload)
+        for each in (node, model):
+            each.call("TS.ADD", "raw", time, time)
+    assert rows_of(node) == rows_of(model)
+
+
+def test_a_relay_copies_series_with_their_rules(nodes: Nodes):
+    source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    samples = started(source)
+    with Relay(nodes, url(source), url(target)) as relay:
+        samples.write(source)
+        wait_passed(relay, source, target)
+        samples.write(source)
+        wait_equal(relay, target, source)
+
+
+def test_a_backup_restores_series_with_their_rules(nodes: Nodes):
+    source, destination = nodes.banyan(repl_diskless_sync_delay=0), Destination(nodes)
+    samples = started(source)
+    recorder = Recorder(destination, url(source), *QUICK)
+    recorder.wait_stored()
+    samples.write(source)
+    recorder.wait_stored()
+    assert recorder.stop() == 0
+    primaries, _ = make_cluster(nodes, 2, 0, **PATIENT)
+    destination.succeed("restore", "--into", url(primaries[0]))
+    assert rows_of(destination.restored()) == rows_of(*primaries) == rows_of(source)
+
+
+def test_active_sites_copy_series_from_their_home(nodes: Nodes):
+    sites = Sites(nodes, active_home=["*raw*", "ams"])
+    ams, fra = sites.nodes
+    assert "needs a home" in ams.error_of("TS.ADD", "other", 1, 1)
+    samples = started(ams)
+    assert "HOMESITE" in fra.error_of("TS.ADD", SOURCES[0], 1, 1)
+    sites.cut()
+    samples.write(ams)
+    sites.mend()
+    wait_until(lambda: rows_of(fra) == rows_of(ams), "the writes arrive")
+    sites.wait_equal()
+    assert answers(fra) == answers(ams)
+
+
+def test_a_user_reads_only_permitted_series_but_fills_their_destinations(nodes: Nodes):
+    node = nodes.banyan()
+    create(node, "raw")
+    node.call("TS.ADD", "raw", 1, 1)
+    node.call("ACL", "SETUSER", "app", "on", ">word", "~raw", "+@timeseries")
+    with node.client() as client:
+        client.call("AUTH", "app", "word")
+        assert client.call("TS.ADD", "raw", 100, 1) == 100
+        assert client.call("TS.MGET", "FILTER", "kind=raw") == [[b"raw", [], [100, "1"]]]
+        replies = client.pipeline([("TS.MGET", "FILTER", "all=yes"), ("TS.GET", "raw:max"),
+                                   ("TS.DELETERULE", "raw", "raw:max")])
+    assert all(isinstance(reply, ReplyError) for reply in replies), replies
+    assert node.call("TS.RANGE", "raw:max", "-", "+") == [[0, "1"]]
