@@ -7,7 +7,7 @@ namespace banyan {
 
 inline constexpr std::string_view kBanyanVersion = "0.4.0";
 // The Redis version whose behaviour we match.
-inline constexpr std::string_view kRedisVersion = "8.6.2";
-inline constexpr int kRedisVersionNumber = 0x080602;
+inline constexpr std::string_view kRedisVersion = "8.8.0";
+inline constexpr int kRedisVersionNumber = 0x080800;
 
 }  // namespace banyan

@@ -27,7 +27,7 @@ struct CommandLineTest : testing::Test {
     return loaded ? "no error" : std::string(loaded.error().text());
   }
   static std::string at_command_line(const std::string& line, const std::string& reason) {
-    return "*** FATAL CONFIG FILE ERROR (Redis 8.6.2) ***\n"
+    return "*** FATAL CONFIG FILE ERROR (Redis 8.8.0) ***\n"
            "Reading the configuration file, at line 1 of the command line\n>>> '" +
            line + "'\n" + reason;
   }

@@ -81,7 +81,7 @@ TEST_F(ConfigFileTest, old_directives_without_meaning_are_accepted) {
 
 TEST_F(ConfigFileTest, errors_name_file_line_and_text) {
   EXPECT_EQ(error("port 1\n\n  nonsense  1 \n"),
-            "*** FATAL CONFIG FILE ERROR (Redis 8.6.2) ***\n"
+            "*** FATAL CONFIG FILE ERROR (Redis 8.8.0) ***\n"
             "Reading the configuration file, at line 3 of /r.conf\n"
             ">>> 'nonsense  1'\n"
             "Bad directive or wrong number of arguments");
@@ -156,7 +156,7 @@ TEST_F(ConfigFileTest, a_flood_of_includes_is_an_error) {
 
 TEST_F(ConfigFileTest, what_does_not_fit_together_is_an_error) {
   EXPECT_EQ(error("cluster-enabled yes\nreplicaof 1.1.1.1 1\n"),
-            "*** FATAL CONFIG FILE ERROR (Redis 8.6.2) ***\n"
+            "*** FATAL CONFIG FILE ERROR (Redis 8.8.0) ***\n"
             "line 2 of /r.conf: replicaof directive not allowed in cluster mode");
 }
 

@@ -139,7 +139,7 @@ TEST(RdbEncoderTest, a_file_has_the_bytes_that_the_format_asks_for) {
 
   EXPECT_EQ(out, with_end(b("REDIS0010"
                             "\xfa\x09redis-ver\x05"
-                            "8.6.2"
+                            "8.8.0"
                             "\xfa\x0aredis-bits\xc0\x40"
                             "\xfa\x05"
                             "ctime\xc2\x00\xf1\x53\x65"

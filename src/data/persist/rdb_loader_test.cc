@@ -37,7 +37,7 @@ std::string small_file() {
 TEST(RdbLoaderTest, gives_the_sink_all_that_is_in_the_file) {
   EXPECT_EQ(load_whole(small_file()).lines,
             (std::vector<std::string>{
-                "aux redis-ver=8.6.2", "aux redis-bits=64", "aux ctime=0", "aux used-mem=0",
+                "aux redis-ver=8.8.0", "aux redis-bits=64", "aux ctime=0", "aux used-mem=0",
                 "aux repl-stream-db=0", "aux repl-id=" + std::string(40, 'r'), "aux repl-offset=0",
                 "aux aof-base=0", "select 0", "resize 5 1",
                 "string plain=value expires=1700000000000 freq=3", "string number=-70000 idle=70",

@@ -27,7 +27,7 @@ TEST(Hello, answers_in_the_protocol_that_was_asked_for) {
   TestWorld w;
   sim::Client& c = w.client();
   EXPECT_EQ(w.send(c, "HELLO 3 SETNAME me"),
-            "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.6.2\r\n"
+            "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.8.0\r\n"
             "$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n"
             "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*4\r\n%4\r\n"
             "$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:80800\r\n"
