@@ -322,6 +322,22 @@ def test_a_redis_with_a_json_module_may_follow_until_it_loses_the_module(nodes: 
         old.end()
 
 
+def test_a_redis_with_time_series_may_follow_until_it_loses_the_module(nodes: Nodes):
+    module = nodes.folder / "redistimeseries.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-o", module, "-"], text=True, check=True,
+                   input=EMPTY_MODULE.replace('"empty"', '"timeseries"'))
+    old = Old(nodes, f"loadmodule {module}", "enable-module-command yes")
+    try:
+        said = old.take_over("--yes")
+        assert "does not load" not in said
+        assert old.redis.call("CONFIG", "GET", "replicas-have-modules")[1] == b"timeseries"
+        with Client(int(re.findall(r"its replica on port (\d+)", said)[0])) as redis:
+            redis.call("MODULE", "UNLOAD", "timeseries")
+        assert "lacks the module timeseries" in old.take_over("--back", "--yes", status=1)
+    finally:
+        old.end()
+
+
 def test_there_is_no_way_back_with_documents_to_a_redis_without_the_module(nodes: Nodes):
     old = Old(nodes)
     try:

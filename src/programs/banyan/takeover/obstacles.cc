@@ -9,6 +9,7 @@
 #include "client/facts/command_facts.h"
 #include "programs/banyan/takeover/configuration.h"
 #include "resp/info_text.h"
+#include "resp/modules.h"
 #include "users/catalog/catalog.h"
 #include "users/rights.h"
 
@@ -25,6 +26,7 @@ constexpr Bytes kGuide = "docs/migration.md (in /usr/share/doc/banyan) shows the
 constexpr Bytes kCopyAgain =
     "Banyan continues to serve. Remove the data that this version of Redis cannot hold (fields "
     "that expire need Redis 7.4), and try again.";
+constexpr Bytes kDeclarableModules[] = {"bf", "timeseries"};
 constexpr std::int64_t kVersionMin = 7;  // the first version that can change its port while it runs
 
 bool is_watched(RemoteServer& redis) {
@@ -103,6 +105,19 @@ Result<> check_json_module(RemoteServer& ours, RemoteServer& redis) {
       fmt::format("Redis on {} has no JSON module, although Banyan has 'replicas-have-json yes'. "
                   "Load the module, or set that to 'no', and try again.",
                   redis.name()));
+}
+
+Result<> check_other_modules(RemoteServer& ours, RemoteServer& redis) {
+  TRY(const Fields settings, ours.config("replicas-have-modules"));
+  const std::vector<std::string> loaded = declarable_modules(redis);
+  for (const Bytes module : kDeclarableModules)
+    if (field(settings, "replicas-have-modules").contains(module) &&
+        !std::ranges::contains(loaded, module))
+      return fail(
+          fmt::format("Redis on {} lacks the module {}, although 'replicas-have-modules' names it. "
+                      "Load the module, or remove it from that setting, and try again.",
+                      redis.name(), module));
+  return {};
 }
 
 std::int64_t counted_memory(const Fields& info) {
@@ -195,11 +210,17 @@ bool has_json_module(RemoteServer& redis) {
   return std::ranges::any_of(loaded_modules(redis), is_json_module);
 }
 
+std::vector<std::string> declarable_modules(RemoteServer& redis) {
+  std::vector<std::string> names = loaded_modules(redis);
+  std::erase_if(names, [](Bytes name) { return !std::ranges::contains(kDeclarableModules, name); });
+  return names;
+}
+
 std::string note_on_modules(RemoteServer& redis) {
   constexpr Bytes kPrefix = "cmdstat_";
   std::vector<std::string> modules = loaded_modules(redis);
-  std::erase_if(modules, is_json_module);
-  std::erase(modules, "search");
+  std::erase_if(modules,
+                [](Bytes name) { return is_json_module(name) || resp::find_module(name); });
   if (modules.empty()) return "";
   std::vector<std::string> used;
   const Fields statistics = redis.info("commandstats").value_or(Fields{});
@@ -260,6 +281,7 @@ Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
                     "data it cannot hold.",
                     redis.name(), ours.access().address.port));
   TRY_DO(check_json_module(ours, redis));
+  TRY_DO(check_other_modules(ours, redis));
   TRY_DO(check_indexes(ours, redis));
   return check_expiring_fields(redis, leader, *follower);
 }

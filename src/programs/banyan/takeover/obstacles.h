@@ -39,6 +39,8 @@ Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
 Result<> examine_users(std::span<const std::string> lines);
 
 bool has_json_module(doctor::RemoteServer& redis);
+// Returns those of its modules that replicas-have-modules can name.
+std::vector<std::string> declarable_modules(doctor::RemoteServer& redis);
 
 // Returns what the operator should know about the modules of Redis, or an empty string.
 std::string note_on_modules(doctor::RemoteServer& redis);

@@ -92,6 +92,15 @@ void admit_json_replicas(Configuration& configuration, bool is_valkey) {
       "that runs Redis or Valkey needs that module too");
 }
 
+void admit_replicas_with(Configuration& configuration, const std::vector<std::string>& modules) {
+  if (modules.empty()) return;
+  configuration.text += fmt::format("replicas-have-modules {}\n", fmt::join(modules, " "));
+  configuration.notes.push_back(
+      fmt::format("replicas-have-modules lets the old server follow with its modules. Any other "
+                  "replica that runs Redis needs them too: {}",
+                  fmt::join(modules, ", ")));
+}
+
 // Checks for resources that the two servers cannot use at the same time.
 Result<> check_conflicts(const Fields& running, const Options& options) {
   if (number(running, "tls-port") != 0)
@@ -177,6 +186,7 @@ Result<> Takeover::go() {
   TRY_DO(examine_users(users));
   TRY(Configuration configuration, make_configuration(files_, redis, running, users, options_));
   if (has_json_module(old)) admit_json_replicas(configuration, info.contains("valkey_version"));
+  admit_replicas_with(configuration, declarable_modules(old));
   if (std::string note = note_on_modules(old); !note.empty())
     configuration.notes.push_back(std::move(note));
   if (files_.exists(options_.file)) {
