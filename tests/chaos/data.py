@@ -21,6 +21,7 @@ HEAVY_VECTORS = 2400
 DELETED_MEMBERS = 3000
 EARLIER = "with-previous-banyan from-previous-banyan"
 WITHOUT_JSON = f"{setups.OTHER_PRODUCTS} {EARLIER}"
+WITHOUT_RULES = f"{WITHOUT_JSON} {setups.SITES}"  # active sites cannot merge these types
 SMALL_DOCUMENT = '{"count":0,"list":[],"members":{}}'
 # A server keeps both of these containers in pieces. The driver of the library takes no spaces.
 LARGE_DOCUMENT = json.dumps({"count": 0, "list": [None] * 300, "members": dict.fromkeys(range(70))},
@@ -95,6 +96,26 @@ def stock_vectors(key: str) -> list[Command]:
     return [add_vector(key, f"stock{number}")[:-2] for number in range(HEAVY_VECTORS)]
 
 
+def add_sample(key: str, mark: str) -> Command:
+    """The mark is the timestamp, and the value counts how often it was written."""
+    return ("TS.ADD", key, mark if mark.isdigit() else 10**9, 1, "ON_DUPLICATE", "SUM")
+
+
+def stock_compaction(key: str) -> list[Command]:
+    return [("TS.CREATE", key, "CHUNK_SIZE", 48), ("TS.CREATE", f"{key}:sums"),
+            ("TS.CREATERULE", key, f"{key}:sums", "AGGREGATION", "SUM", 1)]
+
+
+def read_series(call: Call, key: str, _: list[str]) -> Marks:
+    samples = call("TS.RANGE", key, "-", "+", "LATEST") if call("EXISTS", key) else []
+    return Counter({str(time): int(count) for time, count in samples})
+
+
+def read_observations(call: Call, key: str, _: list[str]) -> Marks:
+    flat = call("TDIGEST.INFO", key)
+    return Counter(increment=flat[flat.index("Observations") + 1])
+
+
 def add_to_document(key: str, mark: str) -> Command:
     """Most marks become elements, because a member does not show that it was set twice."""
     if mark.endswith(("0", "5")):
@@ -148,6 +169,14 @@ TYPES = [
     Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
          write=add_to_document),
     Data("vector-sets", excludes=WITHOUT_JSON, write=add_vector, read=read_vectors),
+    Data("time-series", excludes=WITHOUT_RULES, write=add_sample, read=read_series),
+    Data("compactions", excludes=WITHOUT_RULES, stock=stock_compaction, write=add_sample,
+         read=lambda call, key, marks: read_series(call, f"{key}:sums", marks)),
+    Data("arrays", excludes=WITHOUT_RULES, write=lambda key, mark: ("ARINSERT", key, mark),
+         read=lambda call, key, _: counted([text for _, text in call("ARSCAN", key, 0, 10**9)])),
+    Data("t-digests", excludes=f"{WITHOUT_RULES} relay-onto-old-keys", weight=0.5,
+         stock=lambda key: [("TDIGEST.CREATE", key)], mark=lambda _: "increment",
+         write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations),
     Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
          stock=lambda key: [("SADD", key, "last", *range(DELETED_MEMBERS))], shows_repeats=False),
     Data("renewed-expiry", is_renewed=True, weight=2),
