@@ -1,5 +1,5 @@
-"""Programs of others that builds or tests need and Debian 12 lacks. They come from conda-forge, through
-micromamba, and are kept in the user's cache."""
+"""Programs of others that builds or tests need and Debian 12 lacks. They come from conda-forge,
+through micromamba, and are kept in the user's cache."""
 import fcntl
 import hashlib
 import platform
