@@ -161,6 +161,11 @@ std::size_t decode(const Chunk& chunk, Timestamp from, Timestamp to, Sample* out
   if (from > chunk.last().time || to < chunk.first.time) return 0;
   Decoder in(chunk);
   std::size_t left = chunk.count;
+  if (from <= chunk.first.time && to >= chunk.last().time) {
+    for (Sample* const last = out + left - 1; out != last; in.advance()) *out++ = in.sample();
+    *out = in.sample();
+    return left;
+  }
   for (; in.sample().time < from; --left) in.advance();
   for (std::size_t count = 0;; in.advance()) {
     if (in.sample().time > to) return count;

@@ -98,11 +98,12 @@ class Decoder {
     if ((bits & 2) != 0) {
       state_.leading = (bits >> 2) & 31;
       state_.trailing = (63 - state_.leading - ((bits >> 7) & 63)) & 63;
+      width_ = 64 - ((state_.leading + state_.trailing) & 63U);
+      window_ = UINT64_MAX >> (64 - width_) << state_.trailing;
       position_ += 11;
     }
-    const unsigned unused = (state_.leading + state_.trailing) & 63U;
-    state_.value ^= (peek_word() << unused >> unused) << state_.trailing;
-    position_ += 64 - unused;
+    state_.value ^= (width_ <= kPeekedBits ? peek() : peek_word()) << state_.trailing & window_;
+    position_ += width_;
   }
 
   // Returns the 64 bits from this position on.
@@ -113,7 +114,8 @@ class Decoder {
   }
 
  private:
-  // At least 57 bits of the result are valid.
+  static constexpr unsigned kPeekedBits = 57;  // at least so many bits of peek() are valid
+
   std::uint64_t peek() const {
     return load<std::uint64_t>(data_ + position_ / 8) >> (position_ % 8);
   }
@@ -136,6 +138,9 @@ class Decoder {
   const char* data_;
   std::size_t position_ = 0;
   CodeState state_;
+  // These two follow from the state: the bits of the window, and their number.
+  std::uint64_t window_ = UINT64_MAX << state_.trailing;
+  unsigned width_ = 64;
 };
 
 // Writes the samples from `from` to `to` into `out`, which has room for all of the chunk. Returns
