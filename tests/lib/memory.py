@@ -29,6 +29,7 @@ WRITERS: dict[str, Callable[[str, int], Command]] = {
     "hash": lambda key, size: ("HSET", key, *numbered(size)),
     "zset": lambda key, size: ("ZADD", key, *numbered(size)),
     "stream": lambda key, size: ("XADD", key, "*", *numbered(size)),
+    "array": lambda key, size: ("ARINSERT", key, *pieces(size)),
 }
 
 

@@ -48,6 +48,24 @@ void duplicate_below(Node& node) {
   }
 }
 
+// Offers the blocks of the leaves from this index on, and of the nodes that begin among them.
+// Returns the index at which the budget was spent, or 0 if it has sufficed.
+Index offer_below(Node& node, Index from, BlockMover& mover, std::ptrdiff_t& budget) {
+  if (node.last() < from) return 0;
+  if (node.first() >= from) {
+    if (budget-- <= 0 && node.first() != from) return node.first();
+    if (node.has_block()) mover.offer(node.block);
+  }
+  if (node.is_leaf()) {
+    for (Cell& cell : std::span(node.cells(), node.count()))
+      if (cell.kind() == Cell::Kind::long_text) --budget, cell.offer(mover);
+    return 0;
+  }
+  for (Node& child : std::span(node.children(), node.count()))
+    if (const Index next = offer_below(child, from, mover, budget)) return next;
+  return 0;
+}
+
 }  // namespace
 
 // Changes the tree, and keeps the counters of the array right.
@@ -300,6 +318,11 @@ Array Array::copy() const {
   other.cursor_ = cursor_;
   other.bytes_ = bytes_;
   return other;
+}
+
+std::uint64_t Array::defragment(BlockMover& mover, std::uint64_t cursor) {
+  std::ptrdiff_t budget = 64;  // blocks
+  return offer_below(root_, cursor, mover, budget);
 }
 
 std::shared_ptr<encodings::Loan> Array::share_with(Array& reader) {

@@ -58,6 +58,7 @@ class Array {
   std::size_t page_count() const { return 1 + size_ / 8; }
   std::shared_ptr<encodings::Loan> share_with(Array& reader);
   encodings::Loan* loan() const { return encodings::Loan::is_on(loan_) ? loan_.get() : nullptr; }
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
   void write_json(json::Writer& out) const;
 
  private:

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/block_mover_for_test.h"
 #include "base/rng.h"
 #include "data/arrays/walk.h"
 #include "json/writer.h"
@@ -125,6 +126,24 @@ TEST(Array, agrees_with_a_map_after_random_changes) {
     }
     expect_equal(array, model);
   }
+}
+
+TEST(Array, defragmentation_reaches_every_long_text_in_short_steps) {
+  Rng rng(3);
+  Array array;
+  Model model;
+  for (int step = 0; step < 2000; ++step) change_both(rng, array, model);
+  for (Index i = 0; i < 5000; ++i) array.set(i, Cell::of(model[i] = "a longer text"));
+  EagerMover mover;
+  std::uint64_t cursor = 0;
+  do {
+    const std::uint64_t before = mover.hits;
+    cursor = array.defragment(mover, cursor);
+    ASSERT_LT(mover.hits - before, 200U);
+  } while (cursor != 0);
+  const auto is_long = [](const auto& each) { return each.second.starts_with("a longer"); };
+  EXPECT_GT(mover.hits, static_cast<std::uint64_t>(std::ranges::count_if(model, is_long)));
+  expect_equal(array, model);
 }
 
 TEST(Array, readers_keep_their_moments_under_writes) {

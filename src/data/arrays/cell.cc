@@ -80,6 +80,14 @@ Cell Cell::duplicate() const {
   return kind() == Kind::long_text ? of_long_text(long_text()) : *this;
 }
 
+void Cell::offer(BlockMover& mover) {
+  char* moved = block();
+  if (!mover.offer(moved)) return;
+  const auto address = reinterpret_cast<std::uint64_t>(moved);
+  CHECK((address & ~kAddressMask) == 0);
+  bits_ = (bits_ & ~kAddressMask) | address;
+}
+
 Bytes Cell::long_text() const {
   if (const std::size_t size = bits_ >> 48; size < kSizeInBlock) return {block(), size};
   return {block() + sizeof(std::size_t), load<std::size_t>(block())};

@@ -12,6 +12,7 @@
 #include <bit>
 #include <cstdint>
 
+#include "base/block_mover.h"
 #include "base/bytes.h"
 
 namespace banyan::arrays {
@@ -42,6 +43,7 @@ class Cell {
   // Whether a reader of the array may have the block too.
   bool is_shared() const { return (bits_ & kShared) != 0; }
   void mark_shared() { bits_ |= kShared; }
+  void offer(BlockMover& mover);
 
  private:
   static constexpr std::uint64_t kKindMask = 3, kShared = 4, kAddressMask = 0xffff'ffff'fff8;

@@ -99,6 +99,16 @@ void Samples::drop_chunks_before(Timestamp time) {
   if (const std::size_t count = find_chunk(time); count != 0) splice(0, count, {});
 }
 
+// A query that shares the list of sealed chunks reads them without holding each one.
+std::uint64_t Samples::defragment(BlockMover& mover, std::uint64_t cursor) {
+  constexpr std::size_t kChunksOfStep = 16;
+  if (cursor == 0) tail_.offer(mover);
+  if (cursor >= sealed_count() || !sealed_.is_only_holder()) return 0;
+  const std::size_t end = std::min(cursor + kChunksOfStep, sealed_count());
+  for (; cursor < end; ++cursor) sealed_.writable().chunks[cursor].offer(mover);
+  return end == sealed_count() ? 0 : end;
+}
+
 Samples Samples::deep_copy() const {
   Samples copy;
   for (std::size_t i = 0; i < chunk_count(); ++i) copy.append_chunk(chunk(i).copy());

@@ -43,6 +43,7 @@ class Samples {
   // Frees the chunks that end before this time. Requires: the tail does not.
   void drop_chunks_before(Timestamp time);
 
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
   Samples deep_copy() const;
   std::size_t memory_bytes() const;
   const void* tail_address() const { return tail_.get(); }

@@ -126,6 +126,11 @@ Series Series::copy() const {
   return other;
 }
 
+std::uint64_t Series::defragment(BlockMover& mover, std::uint64_t cursor) {
+  if (cursor == 0) block_.offer(mover);
+  return samples_.defragment(mover, cursor);
+}
+
 std::size_t Series::memory_bytes() const {
   std::size_t bytes = sizeof(Series) + samples_.memory_bytes() + sizeof(IdentityBlock) +
                       identity().packed().size() + identity().label_count() * sizeof(Posting);

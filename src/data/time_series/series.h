@@ -112,6 +112,7 @@ class Series {
   std::shared_ptr<encodings::Loan> share_with(Series& reader);
   encodings::Loan* loan() const { return encodings::Loan::is_on(loan_) ? loan_.get() : nullptr; }
   std::uint64_t saved_version() const;
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
   void write_json(json::Writer& out) const;
 
   Options options;

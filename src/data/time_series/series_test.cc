@@ -8,6 +8,7 @@
 #include <map>
 #include <numeric>
 
+#include "base/block_mover_for_test.h"
 #include "base/rng.h"
 #include "data/time_series/label_index.h"
 #include "data/time_series/queries/reading.h"
@@ -86,6 +87,27 @@ TEST(Series, holds_the_bits_of_its_samples_while_views_keep_their_moment) {
     }
     EXPECT_EQ(list_of(series.copy().samples()), list_of(model));
   }
+}
+
+TEST(Series, defragmentation_moves_all_blocks_except_those_of_a_view) {
+  Rng rng(1);
+  Series series;
+  series.options.chunk_bytes = 48;
+  series.set_name("name");
+  SampleMap model;
+  for (int i = 0; i < 2000; ++i) change_at_random(series, model, rng);
+  const auto moved_blocks = [&series] {
+    EagerMover mover;
+    for (std::uint64_t cursor = 0; (cursor = series.defragment(mover, cursor)) != 0;) continue;
+    return mover.hits;
+  };
+  {
+    const View view = series.view();
+    EXPECT_EQ(moved_blocks(), 0U);
+  }
+  EXPECT_EQ(moved_blocks(), 1 + series.samples().chunk_count());
+  EXPECT_EQ(list_of(series.samples()), list_of(model));
+  EXPECT_EQ(series.identity().name(), "name");
 }
 
 TEST(Series, resolves_a_duplicate_by_the_policy) {

@@ -9,6 +9,8 @@
 #include <atomic>
 #include <utility>
 
+#include "base/block_mover.h"
+
 namespace banyan::time_series {
 
 template <class T>
@@ -38,6 +40,10 @@ class Shared {
   // These two functions require that this is the only holder.
   T& writable() { return *object_; }
   T* release() { return std::exchange(object_, nullptr); }
+  // Requires: the object is a block of malloc()'s. It stays where it is while it is shared.
+  void offer(BlockMover& mover) {
+    if (object_ != nullptr && is_only_holder()) mover.offer(object_);
+  }
 
  private:
   auto holders() const { return std::atomic_ref(object_->holders); }
