@@ -4,6 +4,21 @@
 
 namespace banyan::commands {
 
+template <class Visit>
+static void for_each_link(const store::Entry* entry, const Visit& visit) {
+  if (entry == nullptr || entry->type() != values::Type::time_series) return;
+  const time_series::Links* const links = values::SeriesBody::of(entry->body()).links();
+  if (links == nullptr) return;
+  if (links->source) visit(*links->source);
+  for (const time_series::Rule& rule : links->rules) visit(rule.destination);
+}
+
+std::vector<Bytes> linked_names(const store::Entry* entry) {
+  std::vector<Bytes> names;
+  for_each_link(entry, [&](Bytes name) { names.push_back(name); });
+  return names;
+}
+
 void add_linked_locks(const Context& context, unsigned database, const CommandSpec& spec,
                       std::span<const store::Key> keys, store::LockSet& locks) {
   store::Keyspace& keyspace = context.keyspace;
@@ -13,11 +28,7 @@ void add_linked_locks(const Context& context, unsigned database, const CommandSp
   for (const store::Key& key : keys) {
     const store::Table::Slot slot = keyspace.table(database, key).find(key.text, key.hash);
     if (creates_links && (!slot || slot.entry()->has_expiry())) locks = keyspace.all_partitions();
-    if (!slot || slot.entry()->type() != values::Type::time_series) continue;
-    const time_series::Links* const links = values::SeriesBody::of(slot.entry()->body()).links();
-    if (links == nullptr) continue;
-    if (links->source) add(*links->source);
-    for (const time_series::Rule& rule : links->rules) add(rule.destination);
+    if (slot) for_each_link(slot.entry(), add);
   }
 }
 

@@ -14,6 +14,9 @@ inline bool links_need_locks(const store::Keyspace& keyspace) {
   return keyspace.is_threaded() && !keyspace.has_slots();
 }
 
+// Returns the names that the value links to. The entry may be null, or of any type.
+std::vector<Bytes> linked_names(const store::Entry* entry);
+
 // Adds the partitions that a command with these keys may need. Requires: links_need_locks().
 void add_linked_locks(const Context& context, unsigned database, const CommandSpec& spec,
                       std::span<const store::Key> keys, store::LockSet& locks);

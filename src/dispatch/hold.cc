@@ -18,7 +18,8 @@ void Holds::lock_partitions_of(const Request& request) {
   lock_held();
 }
 
-// The links may change while no lock is held, so they are read again after each round.
+// Taking more locks first releases those that are held. The links may change meanwhile, so they are
+// read again until the held locks cover them.
 Hold Holds::lock_with_links(const Request& request, const commands::Context& context,
                             unsigned database) {
   (void)lock(request);

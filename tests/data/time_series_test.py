@@ -5,9 +5,9 @@ import threading
 from backup.ledger import url
 from backup.log_test import QUICK
 from cluster.slot_migration_test import move, wait_over
-from lib.aof import SETTINGS, wait_rewritten
+from lib.aof import SETTINGS, increments, wait_rewritten
 from lib.backup import Destination, Recorder
-from lib.cluster import ClusterClient, make_cluster, slot_of
+from lib.cluster import ClusterClient, make_cluster, my_id, slot_of
 from lib.nodes import Nodes
 from lib.proxy import start_proxy, url_of
 from lib.relay import Relay
@@ -158,6 +158,64 @@ def test_rules_and_a_large_series_move_with_their_slot(nodes: Nodes):
     assert answers(source) == answers(model)
     for key in ("{b}large", "{b}sums", "{b}raw"):
         assert target.call("DUMP", key) == model.call("DUMP", key)
+
+
+def test_writes_wait_while_migrate_has_separated_the_keys_of_a_rule(nodes: Nodes):
+    (source, target), _ = make_cluster(nodes, 2, 0, **PATIENT)
+    for key in ("{b}raw", "{b}sums"):
+        source.call("TS.CREATE", key)
+    source.call("TS.CREATERULE", "{b}raw", "{b}sums", "AGGREGATION", "sum", 10)
+    source.call("TS.MADD", "{b}raw", 1, 1, "{b}raw", 11, 1)
+    target.call("CLUSTER", "SETSLOT", slot_of("b"), "IMPORTING", my_id(source))
+    source.call("CLUSTER", "SETSLOT", slot_of("b"), "MIGRATING", my_id(target))
+    late = ("TS.ADD", "{b}raw", 2, 5)
+    source.call("MIGRATE", target.host, target.port, "{b}sums", 0, 9000)
+    for write in (late, ("EVAL", "#!lua\nreturn redis.call('TS.DEL', KEYS[1], 0, 5)", 1, "{b}raw")):
+        assert source.error_of(*write).startswith("TRYAGAIN")
+    assert source.call("TS.GET", "{b}raw") == [11, "1"]
+    source.call("MIGRATE", target.host, target.port, "{b}raw", 0, 9000)
+    assert source.error_of(*late).startswith("ASK")
+    with target.client() as client:
+        replies = client.pipeline([("ASKING",), late, ("ASKING",), ("TS.GET", "{b}sums")])
+    assert replies[3] == [0, "6"]
+
+
+def test_a_full_server_refuses_samples_or_evicts_series_as_its_policy_says(nodes: Nodes):
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    samples = started(primary)
+    replica.follow(primary)
+    primary.call("CONFIG", "SET", "maxmemory", 1)
+    before = answers(primary)
+    for write in (("TS.ADD", SOURCES[0], 10**6, 1), ("TS.MADD", SOURCES[0], 10**6, 1),
+                  ("TS.INCRBY", "new", 1), ("TS.CREATE", "new")):
+        assert primary.error_of(*write).startswith("OOM")
+    assert answers(primary) == before
+    assert primary.call("TS.DEL", SOURCES[0], 0, samples.now // 2) > 0
+    limit = int(primary.info()["used_memory"]) + (1 << 20)
+    primary.call("CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", limit)
+    with primary.client() as client:
+        for number in range(3000):
+            client.pipeline([("TS.ADD", f"more{number}", 1, 1, "LABELS", "all", "yes",
+                              "kind", "x" * 1000), ("TS.ADD", SOURCES[0], 10**6 + 20 * number, 1)])
+    primary.call("CONFIG", "SET", "maxmemory", 0)
+    assert int(primary.info()["evicted_keys"]) > 0
+    nodes.wait_in_step(primary, replica)
+    assert rows_of(replica) == rows_of(primary)
+    listed = set(primary.call("TS.QUERYINDEX", "all=yes"))
+    assert listed | {SOURCES[0].encode()} == {*primary.call("KEYS", "*"), SOURCES[0].encode()}
+
+
+def test_redis_gets_the_bucket_of_a_late_sample_before_that_sample(nodes: Nodes):
+    """RedisTimeSeries would store the bucket twice if it had first computed it by itself."""
+    node = nodes.banyan(**SETTINGS)
+    for key in ("raw", "sums"):
+        node.call("TS.CREATE", key)
+    node.call("TS.CREATERULE", "raw", "sums", "AGGREGATION", "sum", 10)
+    node.call("TS.ADD", "raw", 25, 1)
+    node.call("TS.ADD", "raw", 4, 7)
+    node.call("WAITAOF", 1, 0, 9000)
+    log = b"".join(each.read_bytes() for each in increments(node))
+    assert log.index(b"sums\r\n$1\r\n0\r\n") < log.index(b"raw\r\n$1\r\n4\r\n")
 
 
 def test_a_rule_rests_while_its_destination_is_away(nodes: Nodes):

@@ -145,7 +145,7 @@ class ManyLog {
  public:
   explicit ManyLog(Call& call) : call_(call) {}
 
-  // The sample at this position is not logged as it stands, so those before it are logged now.
+  // Logs the samples before this position, and passes over the one there.
   void leave_out(std::size_t at) {
     log_until(at);
     call_.effects().nothing();
