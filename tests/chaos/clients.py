@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from lib.resp import ReplyError
 
-from .configuration import HOMED_PREFIX
+from .configuration import HOMED
 from .data import LIFETIME_MS, LONG_LIFETIME_MS
 from .deployment import Site
 from .ledger import Account, Outcome
@@ -130,7 +130,7 @@ class Writer(Client):
             witness = self.workload.witnesses[duty.tag]
             writes.append(witness.begin(self.name, f"{duty.data.name}/{writes[0].mark}"))
             commands.append(witness.data.write(witness.key, writes[1].mark))
-        is_away = duty.data.name == HOMED_PREFIX and self.site is not self.deployment.sites[0] \
+        is_away = duty.data.name in HOMED and self.site is not self.deployment.sites[0] \
             and not self.deployment.plan.has("home-proxy")
         try:
             self.send(duty.tag, commands)

@@ -13,6 +13,8 @@ ADMIN_PASSWORD = "admin-secret"  # of the user `default`
 APPLICATION = ("app", "app-secret")
 NODE_USER = "node"  # replicas, Sentinels and sites log in with it; its password may change
 HOMED_PREFIX = "homed-keys"
+# The rows of data whose keys have a home among active sites. Sites cannot merge the last four.
+HOMED = (HOMED_PREFIX, "time-series", "compactions", "arrays", "t-digests")
 BACKUPS = "backups"  # the destination, on the disk of the backup program
 MAX_LAG_MS = 1000
 PROXY_TIMEOUT_MS = 2000
@@ -65,8 +67,8 @@ def own_lines(deployment: Deployment, site: Site, group: Group, member: Member) 
         lines.append(f"replica-max-lag {MAX_LAG_MS}")
     if len(deployment.sites) > 1:
         lines += [f"active-site {site.name}", f"active-peer {peers(deployment, site)}"]
-    if plan.has(HOMED_PREFIX):
-        lines.append(f"active-home {HOMED_PREFIX}:* {deployment.sites[0].name}")
+    lines += [f"active-home {name}:* {deployment.sites[0].name}" for name in HOMED
+              if plan.has(name) and len(deployment.sites) > 1]
     return lines
 
 

@@ -21,7 +21,6 @@ HEAVY_VECTORS = 2400
 DELETED_MEMBERS = 3000
 EARLIER = "with-previous-banyan from-previous-banyan"
 WITHOUT_JSON = f"{setups.OTHER_PRODUCTS} {EARLIER}"
-WITHOUT_RULES = f"{WITHOUT_JSON} {setups.SITES}"  # active sites cannot merge these types
 SMALL_DOCUMENT = '{"count":0,"list":[],"members":{}}'
 # A server keeps both of these containers in pieces. The driver of the library takes no spaces.
 LARGE_DOCUMENT = json.dumps({"count": 0, "list": [None] * 300, "members": dict.fromkeys(range(70))},
@@ -169,12 +168,12 @@ TYPES = [
     Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
          write=add_to_document),
     Data("vector-sets", excludes=WITHOUT_JSON, write=add_vector, read=read_vectors),
-    Data("time-series", excludes=WITHOUT_RULES, write=add_sample, read=read_series),
-    Data("compactions", excludes=WITHOUT_RULES, stock=stock_compaction, write=add_sample,
+    Data("time-series", excludes=WITHOUT_JSON, write=add_sample, read=read_series),
+    Data("compactions", excludes=WITHOUT_JSON, stock=stock_compaction, write=add_sample,
          read=lambda call, key, marks: read_series(call, f"{key}:sums", marks)),
-    Data("arrays", excludes=WITHOUT_RULES, write=lambda key, mark: ("ARINSERT", key, mark),
+    Data("arrays", excludes=WITHOUT_JSON, write=lambda key, mark: ("ARINSERT", key, mark),
          read=lambda call, key, _: counted([text for _, text in call("ARSCAN", key, 0, 10**9)])),
-    Data("t-digests", excludes=f"{WITHOUT_RULES} relay-onto-old-keys", weight=0.5,
+    Data("t-digests", excludes=f"{WITHOUT_JSON} relay-onto-old-keys", weight=0.5,
          stock=lambda key: [("TDIGEST.CREATE", key)], mark=lambda _: "increment",
          write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations),
     Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
