@@ -8,8 +8,6 @@ PEER is a server with arrays, such as the redis-server of Redis 8.8. `time` give
 time of a command in pipelines. `memory` gives the growth of used_memory for each element, or for
 each key where the arrays are tiny.
 """
-import argparse
-import contextlib
 import os
 import random
 import sys
@@ -18,8 +16,7 @@ from collections.abc import Callable
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from documents import figure_of
 from load import Server
-from requests import split_cores
-from search import ROUNDS, Command, run, show
+from search import ROUNDS, Command, compare_servers, run, show
 
 RANDOM = random.Random(1)
 ELEMENTS = 500_000
@@ -78,15 +75,5 @@ def compare_time(servers: list[Server]) -> None:
                               for _ in range(ROUNDS)])
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("kind", choices=["time", "memory"])
-    parser.add_argument("servers", nargs="+")
-    options = parser.parse_args()
-    with contextlib.ExitStack() as stack:
-        servers = [stack.enter_context(Server(each, split_cores()[0])) for each in options.servers]
-        (compare_time if options.kind == "time" else compare_memory)(servers)
-
-
 if __name__ == "__main__":
-    main()
+    compare_servers(__doc__, compare_time, compare_memory)

@@ -26,7 +26,7 @@ import statistics
 import string
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from documents import figure_of
@@ -101,6 +101,18 @@ def show(title: str, rounds: list[list[float]]) -> None:
     medians = "".join(f"{statistics.median(column):>11.2f}" for column in zip(*rounds))
     ratio = statistics.median(each[0] / min(each[1:] or each) for each in rounds)
     print(f"{title:<40}{medians}   ratio {ratio:.2f}", flush=True)
+
+
+def compare_servers(usage: str | None, time_of: Callable[[list[Server]], None],
+                    memory_of: Callable[[list[Server]], None]) -> None:
+    """The main function of a benchmark that compares either time or memory."""
+    parser = argparse.ArgumentParser(usage=usage)
+    parser.add_argument("kind", choices=["time", "memory"])
+    parser.add_argument("servers", nargs="+")
+    options = parser.parse_args()
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(Server(each, split_cores()[0])) for each in options.servers]
+        (time_of if options.kind == "time" else memory_of)(servers)
 
 
 def compare_text(servers: list[Server]) -> None:

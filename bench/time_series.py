@@ -8,8 +8,6 @@ PEER is a server with time series, such as "redis-server --loadmodule redistimes
 gives the processor time of a command in pipelines. `memory` gives the growth of used_memory for
 each sample, or for each series where they are short.
 """
-import argparse
-import contextlib
 import itertools
 import os
 import random
@@ -19,8 +17,7 @@ from collections.abc import Callable
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from documents import figure_of
 from load import Server
-from requests import split_cores
-from search import ROUNDS, Command, run, show
+from search import ROUNDS, Command, compare_servers, run, show
 
 RANDOM = random.Random(1)
 SERIES, SAMPLES = 100, 3000  # of each series
@@ -96,15 +93,5 @@ def compare_time(servers: list[Server]) -> None:
                               for commands in (make() for _ in range(ROUNDS))])
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("kind", choices=["time", "memory"])
-    parser.add_argument("servers", nargs="+")
-    options = parser.parse_args()
-    with contextlib.ExitStack() as stack:
-        servers = [stack.enter_context(Server(each, split_cores()[0])) for each in options.servers]
-        (compare_time if options.kind == "time" else compare_memory)(servers)
-
-
 if __name__ == "__main__":
-    main()
+    compare_servers(__doc__, compare_time, compare_memory)
