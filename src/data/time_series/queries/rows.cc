@@ -14,8 +14,11 @@ char* write_word(char* to, Bytes word) { return std::ranges::copy(word, to).out;
 // In RESP2, RedisTimeSeries writes 0.5 as 5E-1, and 1e20 as 1E20.
 char* write_old_value(char* to, double value) {
   const double size = std::fabs(value);
-  if (size >= 1 && size < 1e15) [[likely]]
-    return to + write_double(to, value);
+  if (size >= 1 && size < 1e15) [[likely]] {
+    // From 10,000 on, write_double() gives a number with many decimals an exponent.
+    char* const end = to + write_double(to, value);
+    if (size < 1e4 || std::find(to, end, 'e') == end) return end;
+  }
   if (std::isnan(value)) return write_word(to, "NaN");
   if (std::signbit(value)) *to++ = '-';
   if (size == 0 || std::isinf(size)) return write_word(to, size == 0 ? "0" : "Infinity");
