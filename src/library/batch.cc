@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "client/make_command.h"
 #include "client/refusal.h"
 #include "library/words.h"
 #include "resp/header_line.h"
@@ -36,6 +37,10 @@ std::optional<Error> join_place(const client::Router& router, std::span<const ba
   const bool watches = facts != nullptr && (facts->name == "watch" || facts->name == "unwatch");
   if (facts != nullptr && facts->changes_connection && !(watches && may_watch))
     return Error(Code::misuse, "a transaction cannot contain " + std::string(words[0]), false);
+  if (facts != nullptr && client::is_search(*facts) && !client::reaches_all_keys(router))
+    return Error(
+        Code::misuse,
+        std::string(words[0]) + " concerns all servers, but a transaction runs on only one", false);
   const banyan::Result<client::Place> found = facts != nullptr
                                                   ? client::find_place(router, *facts, words)
                                                   : client::find_place_of_unknown(router, words);
@@ -140,6 +145,7 @@ bool Batch::can_join_others(const client::Router& router, std::size_t number) co
   if (facts == nullptr) return bytes_of(number) != kNoWords;
   if (facts->changes_connection) return false;
   if (router.has_one_group()) return true;
+  if (client::is_search(*facts)) return false;  // it must see the earlier writes on all servers
   if (facts->spread != client::Spread::none || !facts->has_many_keys())
     return facts->spread == client::Spread::none;
   const std::vector<std::string> words = words_of(number);
