@@ -23,6 +23,8 @@ client::Login tracked(client::Login login) {
 bool can_be_kept(std::span<const Bytes> words) {
   const client::CommandFacts* const facts = client::find_command(words);
   if (facts == nullptr || !facts->is_readonly || facts->blocks) return false;
+  // Through a compaction rule, a write to one time series changes what another one returns.
+  if (facts->name.starts_with("ts.")) return false;
   const bool has_one_key =
       words.size() == 2 || (facts->spread == client::Spread::none && !facts->has_many_keys());
   return has_one_key && client::find_first_key(*facts, words) == 1;

@@ -1,5 +1,7 @@
 #include "library/storage.h"
 
+#include <limits>
+
 #include "base/number.h"
 #include "client/run_command.h"
 #include "resp/short_header.h"
@@ -121,8 +123,14 @@ bool parse_number(std::string_view text, std::int64_t& number) {
   if (parsed) number = *parsed;
   return parsed.has_value();
 }
+bool parse_number(std::string_view text, std::uint64_t& number) {
+  const auto parsed = banyan::parse_unsigned(text);
+  if (parsed) number = *parsed;
+  return parsed.has_value();
+}
 bool parse_number(std::string_view text, double& number) {
-  const auto parsed = banyan::parse_double(text);
+  const bool is_nan = equals_ignoring_case(text, "nan") || equals_ignoring_case(text, "-nan");
+  const auto parsed = is_nan ? std::numeric_limits<double>::quiet_NaN() : parse_double(text);
   if (parsed) number = *parsed;
   return parsed.has_value();
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cmath>
 #include <csignal>
 #include <ranges>
 #include <stdexcept>
@@ -353,22 +354,134 @@ inline void use_documents(Client redis) {
   expect(!invalid && invalid.error().code() == Code::server);
 }
 
-inline void documents(Scene& scene) {
-  for (const int version : {2, 3}) use_documents(Options(scene.options).protocol(version));
+// Runs `use` on an empty database in RESP2, and then in RESP3.
+template <void (*use)(Client)>
+void in_both_protocols(Scene& scene) {
+  for (const int version : {2, 3}) {
+    scene.other.flushall();
+    use(Options(scene.options).protocol(version));
+  }
+}
+
+inline void use_series(Client redis) {
+  expect(redis.ts_create("s", 1h) && !redis.ts_get("s") && redis.ts_range("s").empty());
+  expect(redis.call("TS.INFO", "s")["retentionTime"].integer() == 3'600'000);
+  expect(redis.ts_add("s", 1000, 0.5) == 1000);
+  const auto added = redis.ts_madd({"s", 1500, 1e20, "s", 1000, 7, "s", 2000, -3});
+  expect(added.size() == 3 && added[0].time == 1500 && added[2].time == 2000);
+  expect(!added[1].time && added[1].error.contains("TSDB") && added[2].error.empty());
+  expect(redis.ts_incrby("s", 5, {"TIMESTAMP", 2500}) == 2500);
+  expect(redis.ts_decrby("s", 1, {"TIMESTAMP", 2500}) == 2500);
+  expect(redis.ts_get("s") == banyan::TsSample{2500, 1});
+  expect(are(redis.ts_range("s", "-", 2000), {{1000, 0.5}, {1500, 1e20}, {2000, -3}}));
+  expect(are(redis.ts_revrange("s", "-", "+", {"COUNT", 2}), {{2500, 1}, {2000, -3}}));
+  expect(are(redis.ts_range("s", "-", "+", "min", 1s), {{1000, 0.5}, {2000, -3}}));
+  expect(are(redis.ts_revrange("s", "-", "+", "avg", 1s, {"COUNT", 1}), {{2000, -1}}));
+  expect(error_of([&] { redis.ts_range("s", "-", "+", "min,max", 1s); }).code() == Code::shape);
+  expect(redis.ts_del("s", 1500, 2000) == 2 && redis.ts_range("s").size() == 2);
+  redis.ts_add("s", INT64_MAX, std::nan(""));
+  expect(redis.ts_get("s").value().time == INT64_MAX && std::isnan(redis.ts_get("s")->value));
+
+  expect(redis.ts_create("{r}raw") && redis.ts_create("{r}sum"));
+  expect(redis.ts_createrule("{r}raw", "{r}sum", "sum", 1s));
+  redis.ts_madd({"{r}raw", 1, 1e308, "{r}raw", 2, 1e308, "{r}raw", 1000, 1});
+  expect(are(redis.ts_range("{r}sum"), {{0, HUGE_VAL}}));
+  eventually([&] {  // two replies share their text once the cache works
+    const banyan::Reply first = redis.cached().call("TYPE", "{r}sum");
+    return first.text().data() == redis.cached().call("TYPE", "{r}sum").text().data();
+  });
+  // Each write changes the reply for a key that it does not name.
+  for (int second = 2; second < 50; ++second) {
+    redis.ts_add("{r}raw", second * 1000, second);
+    expect(redis.cached().ts_get("{r}sum").value().time == (second - 1) * 1000);
+    redis.cached().ts_get("{r}sum", "LATEST");
+    redis.ts_add("{r}raw", second * 1000 + 1, 1);
+    expect(redis.cached().ts_get("{r}sum", "LATEST").value().value == second + 1);
+  }
+  expect(redis.ts_deleterule("{r}raw", "{r}sum"));
+  expect(redis.call("TS.INFO", "{r}sum")["sourceKey"].is_nil());
+}
+
+// The keys a, b and c20 cover all three shards of a cluster, and both of two sharded groups.
+inline void use_labels(Client redis) {
+  using banyan::TsLabels;
+  const TsLabels upstairs = {{"kind", "heat"}, {"floor", "1"}};
+  redis.ts_create("a", 0s, upstairs, {"DUPLICATE_POLICY", "LAST"});
+  redis.ts_create("b", 0s, {{"kind", "heat"}});
+  redis.ts_create("c20", {"LABELS", "kind", "heat", "floor", 1});
+  redis.ts_madd({"a", 10, 9, "a", 10, 1, "a", 20, 2});
+  redis.ts_add("c20", 10, 4);
+  expect(are(redis.ts_queryindex({"kind=heat", "floor=1"}), {"a", "c20"}));
+  auto found = redis.ts_mget("kind=heat");
+  expect(found.size() == 3 && are(found.at("a").samples, {{20, 2}}));
+  expect(found.at("b").samples.empty() && found.at("a").labels.empty());
+  found = redis.ts_mget("kind=heat", {"SELECTED_LABELS", "floor"});
+  expect(found.at("c20").labels == TsLabels{{"floor", "1"}} && found.at("b").labels.empty());
+  found = redis.ts_mrange("kind=heat", "-", "+", "WITHLABELS");
+  expect(found.at("a").labels == upstairs && are(found.at("a").samples, {{10, 1}, {20, 2}}));
+  expect(found.at("b").samples.empty() && are(found.at("c20").samples, {{10, 4}}));
+  expect(are(redis.ts_mrevrange("floor=1").at("a").samples, {{20, 2}, {10, 1}}));
+  expect(are(redis.ts_mrevrange("floor=1", 0, 99, "max", 1s).at("a").samples, {{0, 2}}));
+  found = redis.ts_mrange({"floor=1", "GROUPBY", "kind", "REDUCE", "sum"}, "-", "+", "sum", 1s,
+                          "WITHLABELS");
+  expect(found.size() == 1 && are(found.at("kind=heat").samples, {{0, 7}}));
+  expect(found.at("kind=heat").labels == TsLabels{{"kind", "heat"}});
+  expect(redis.ts_mrange("kind=none").empty());
+
+  expect(redis.cached().ts_queryindex("kind=heat").size() == 3 && redis.del("b") == 1);
+  expect(redis.cached().ts_queryindex("kind=heat").size() == 2);
+  banyan::Pipeline pipeline;
+  pipeline.ts_add("b", 1, 1, {"LABELS", "floor", 1});
+  const auto newest = pipeline.ts_mget("floor=1");
+  redis.run(pipeline);
+  expect((*newest).size() == 3 && redis.futures().ts_mrange("floor=1").get().size() == 3);
+}
+
+inline void use_t_digests(Client redis) {
+  expect(redis.tdigest_create("{t}a") && redis.tdigest_create("{t}b", {"COMPRESSION", 200}));
+  expect(std::isnan(redis.cached().tdigest_min("{t}a")));
+  expect(redis.tdigest_add("{t}a", {1.5, 2, 3}) && redis.tdigest_add("{t}b", 9.5));
+  expect(redis.cached().tdigest_min("{t}a") == 1.5 && redis.cached().tdigest_max("{t}a") == 3);
+  expect(redis.tdigest_merge("{t}a", "{t}b") && redis.cached().tdigest_max("{t}a") == 9.5);
+  expect(are(redis.tdigest_quantile("{t}a", {0, 1}), {1.5, 9.5}));
+  expect(are(redis.tdigest_cdf("{t}a", {0, 2.5, 10}), {0, 0.5, 1}));
+  expect(redis.tdigest_trimmed_mean("{t}a", 0, 1) == 4);
+  expect(redis.tdigest_reset("{t}a") && std::isnan(redis.tdigest_quantile("{t}a", 0.5).at(0)));
+}
+
+inline void use_arrays(Client redis) {
+  constexpr auto kNone = std::nullopt;
+  constexpr std::uint64_t kLast = UINT64_MAX - 1;
+  expect(redis.arset("a", 10, {"ann", "bob"}) == 2 && redis.armset("a", {kLast, "z"}) == 1);
+  expect(redis.arcount("a") == 3 && redis.arlen("a") == UINT64_MAX);
+  expect(redis.cached().arget("a", 10) == "ann" && !redis.arget("a", 9));
+  expect(are(redis.armget("a", {kLast, 0}), {"z", kNone}));
+  expect(are(redis.argetrange("a", 9, 11), {kNone, "ann", "bob"}));
+  expect(are(redis.arscan("a", kLast, 0, {"LIMIT", 2}), {{kLast, "z"}, {11, "bob"}}));
+  expect(redis.ardel("a", {9, 10}) == 1 && !redis.cached().arget("a", 10));
+  expect(redis.ardelrange("a", 0, kLast) == 2 && redis.arscan("a", 0, kLast).empty());
+  expect(redis.arinsert("b", {"x", "y"}) == 1 && redis.arring("c", 3, {20, 21, 19, 25}) == 0);
+  expect(are(redis.arlastitems("c", 2, "REV"), {"25", "19"}));
+  expect(error_of([&] { redis.call<std::uint64_t>("TTL", "c"); }).code() == Code::shape);
 }
 
 inline void run(const std::string& name, const Options& options) {
-  const std::map<std::string, void (*)(Scene&)> all = {{"extreme_durations", extreme_durations},
-                                                       {"lifetimes", lifetimes},
-                                                       {"pairs", pairs},
-                                                       {"documents", documents},
-                                                       {"unattended_futures", unattended_futures},
-                                                       {"own_writes", own_writes},
-                                                       {"refused_loads", refused_loads},
-                                                       {"refused_channels", refused_channels},
-                                                       {"transaction_limits", transaction_limits},
-                                                       {"forks", forks},
-                                                       {"killed_parent", killed_parent}};
+  const std::map<std::string, void (*)(Scene&)> all = {
+      {"extreme_durations", extreme_durations},
+      {"lifetimes", lifetimes},
+      {"pairs", pairs},
+      {"documents", in_both_protocols<use_documents>},
+      {"series", in_both_protocols<use_series>},
+      {"labels", in_both_protocols<use_labels>},
+      {"t_digests", in_both_protocols<use_t_digests>},
+      {"arrays", in_both_protocols<use_arrays>},
+      {"unattended_futures", unattended_futures},
+      {"own_writes", own_writes},
+      {"refused_loads", refused_loads},
+      {"refused_channels", refused_channels},
+      {"transaction_limits", transaction_limits},
+      {"forks", forks},
+      {"killed_parent", killed_parent}};
   Scene scene(options);
   all.at(name)(scene);
 }

@@ -3,18 +3,21 @@ tests/client/scenarios.h, and transactions on a slot that is being moved."""
 from concurrent.futures import ThreadPoolExecutor
 
 from client.client_test import Driver
+from dashboard.sharded_test import start_groups
 from lib.cluster import make_cluster, my_id, slot_of
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
 
+TYPE_SCENARIOS = ("series", "labels", "t_digests", "arrays")
 
-def play(nodes: Nodes, name: str) -> None:
-    process = Driver(f"redis://{nodes.banyan(threads=2).address}", "scenario", name).process
+
+def play(nodes: Nodes, name: str, url: str = "") -> None:
+    process = Driver(url or f"redis://{nodes.banyan(threads=2).address}", "scenario", name).process
     try:
         output, _ = process.communicate(timeout=55)
     finally:
         process.kill()
-    assert (process.returncode, output) == (0, ""), (process.returncode, output)
+    assert (process.returncode, output) == (0, ""), (name, process.returncode, output)
 
 
 def test_the_longest_durations_wait_and_negative_ones_do_not(nodes: Nodes):
@@ -31,6 +34,38 @@ def test_maps_and_ranges_of_pairs_are_arguments(nodes: Nodes):
 
 def test_json_commands_have_the_same_results_in_both_protocols(nodes: Nodes):
     play(nodes, "documents")
+
+
+def test_series_t_digests_and_arrays_have_the_same_results_in_both_protocols(nodes: Nodes):
+    for name in TYPE_SCENARIOS:
+        play(nodes, name)
+
+
+def test_series_t_digests_and_arrays_go_straight_to_their_shards(nodes: Nodes):
+    primaries, _ = make_cluster(nodes, 3, 0)
+    url = f"redis+cluster://{primaries[0].address}"
+    for name in TYPE_SCENARIOS:
+        play(nodes, name, url)
+    for node in primaries:
+        assert "cmdstat_ts.create" in node.info("commandstats")
+        assert "errorstat_MOVED" not in node.info("errorstats")
+    with Driver(url, "ask") as driver:
+        for command in ("ts.madd a 1 1 b 1 1", "ts.createrule a b aggregation sum 1",
+                        "tdigest.merge a 2 {a}x b"):
+            assert "CROSSSLOT" in driver.ask(command), command
+
+
+def test_queries_by_labels_need_the_proxy_to_reach_several_groups(nodes: Nodes):
+    groups = nodes.banyan(), nodes.banyan()
+    ring = "ring:jedis," + ",".join(f"redis://{group.address}*1" for group in groups)
+    with Driver(ring, "ask") as driver:
+        for command in ("ts.mget filter a=b", "ts.mrange - + filter a=b", "ts.queryindex a=b",
+                        "together ts.mget filter a=b"):
+            assert "needs banyan-proxy" in driver.ask(command), command
+        assert "concerns all servers" in driver.ask("atomic ts.mget filter a=b")
+    _, proxy = start_groups(nodes, *groups)
+    play(nodes, "labels", f"redis://{proxy.address}")
+    assert all("cmdstat_ts.create" in group.info("commandstats") for group in groups)
 
 
 def test_futures_progress_without_a_further_call(nodes: Nodes):

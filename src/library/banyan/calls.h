@@ -17,6 +17,7 @@
 #include <banyan/json.h>
 #include <banyan/pairs.h>
 #include <banyan/reply.h>
+#include <banyan/time_series.h>
 #include <banyan/words.h>
 
 namespace banyan::v1 {
@@ -94,9 +95,12 @@ class [[nodiscard]] Result {
 template <class Style, template <class> class R>
 class Commands {
  public:
+#include <banyan/array_commands.inc>
 #include <banyan/commands.inc>
 #include <banyan/json_commands.inc>
 #include <banyan/overloads.inc>
+#include <banyan/t_digest_commands.inc>
+#include <banyan/time_series_commands.inc>
 
   // Runs any command, for example call("OBJECT", "FREQ", key) or call<std::int64_t>(...).
   template <class T = Reply, class... Rest>

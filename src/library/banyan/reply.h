@@ -37,6 +37,7 @@ struct Node {
   std::string_view view() const { return {text, size}; }
 };
 BANYAN_API bool parse_number(std::string_view text, std::int64_t& number);
+BANYAN_API bool parse_number(std::string_view text, std::uint64_t& number);
 BANYAN_API bool parse_number(std::string_view text, double& number);
 
 }  // namespace detail
@@ -117,12 +118,13 @@ struct Read<bool> {
 template <class T>
 struct Read<T, std::enable_if_t<std::is_integral_v<T> && !std::is_same_v<T, bool>>> {
   static bool read(const Node& node, const Owner&, T& out) {
-    std::int64_t number = node.integer;
+    using Wide = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
+    auto number = static_cast<Wide>(node.integer);
     if (node.kind != Kind::integer && node.kind != Kind::boolean &&
         (node.text == nullptr || !parse_number(node.view(), number)))
       return false;
     out = static_cast<T>(number);
-    return static_cast<std::int64_t>(out) == number && (std::is_signed_v<T> || number >= 0);
+    return static_cast<Wide>(out) == number && (std::is_signed_v<T> || node.integer >= 0);
   }
 };
 template <class T>
