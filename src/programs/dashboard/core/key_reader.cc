@@ -6,6 +6,7 @@
 #include <charconv>
 #include <memory>
 
+#include "base/number.h"
 #include "programs/dashboard/core/opaque_value.h"
 #include "programs/dashboard/core/read_limits.h"
 
@@ -20,6 +21,7 @@ constexpr std::size_t kConfirmedReplyBytesMax = std::size_t{128} << 20U;
 // before 7.4, which lacks HSCAN NOVALUES, does not send values that nobody has asked for.
 constexpr std::int64_t kListedFieldsMax = 2000;
 constexpr char kListedMark = 'n';  // begins the `next` of such a hash
+constexpr std::uint64_t kArrayIndexMax = ~std::uint64_t{0} - 1;
 
 std::int64_t position_in(Bytes text) {
   std::uint32_t position = 0;
@@ -60,6 +62,8 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
 
   const std::string& key() const { return request_.key; }
   bool is_document() const { return page_.type == kDocumentType; }
+  bool holds_array() const { return page_.type == "array"; }
+  bool has_read_all() const { return request_.from.empty() && read_.elements == page_.size; }
   bool asks_first() const { return request_.is_careful && !request_.is_confirmed; }
 
   // An error in one of the first `needed` replies ends the read.
@@ -123,15 +127,46 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
 
   void read_content(const OpaqueValue& value) {
     const std::optional<client::Words> command = value.content_command(key());
-    if (!command) return finish_opaque(value, {});
+    if (!command || !request_.from.empty()) return finish_opaque(value, {});
     ask({*command}, 0, [this, value](Replies& replies) { finish_opaque(value, replies[0]); });
   }
 
   void finish_opaque(const OpaqueValue& value, const Value& content) {
     page_.size = value.size().value_or(0);
     page_.is_size_known = value.size().has_value();
-    page_.version = version_of(value.evidence(content));
-    on_page_(std::move(page_));
+    if (request_.from.empty()) page_.version = version_of(value.evidence(content));
+    // A watched read only compares the version, which does not depend on the page.
+    if (!holds_array() || request_.is_watched) return on_page_(std::move(page_));
+    page_.next = request_.from.empty() ? "0" : request_.from;
+    read_elements();
+  }
+
+  void read_array(std::int64_t count) {
+    const std::string last = std::to_string(kArrayIndexMax);
+    ask({{"ARSCAN", key(), page_.next, last, "LIMIT", std::to_string(count)}}, 0,
+        [this, count](Replies& replies) {
+          const Result<> checked = check_reply(replies[0]);
+          if (!checked && !replies[0].text.starts_with("NOPERM"))
+            return on_page_(std::unexpected(checked.error()));
+          on_array_elements(replies[0].items, count);
+          read_elements();
+        });
+  }
+
+  // An index beyond 63 bits arrives as a text. The elements get no version, as they are not edited.
+  void on_array_elements(std::vector<Value>& pairs, std::int64_t count) {
+    std::uint64_t index = kArrayIndexMax;
+    for (Value& pair : pairs) {
+      if (pair.items.size() != 2) continue;
+      index = parse_unsigned(pair.items[0].text)
+                  .value_or(static_cast<std::uint64_t>(pair.items[0].integer));
+      const std::int64_t length = std::ssize(pair.items[1].text);
+      add({.name = std::to_string(index),
+           .value = std::move(pair.items[1].text),
+           .length = length});
+    }
+    const bool is_last = std::ssize(pairs) < count || index == kArrayIndexMax || has_read_all();
+    page_.next = is_last ? "" : std::to_string(index + 1);
   }
 
   // ---- Documents: a small value is one element. The children of a large one are read like the
@@ -285,6 +320,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
       return finish();
     const std::int64_t count =
         std::min(room, elements_per_request(page_.size, memory_.by_many, read_));
+    if (holds_array()) return read_array(count);
     ask({command_for(count)}, kAll, [this, count](Replies& replies) {
       std::vector<Value>& items = replies[0].items;
       if (page_.type == "stream") {
@@ -342,8 +378,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
       page_.next = "(" + element.name;
       add(std::move(element));
     }
-    const bool has_all = request_.from.empty() && read_.elements == page_.size;
-    if (std::ssize(entries) < count || has_all) page_.next.clear();
+    if (std::ssize(entries) < count || has_read_all()) page_.next.clear();
   }
 
   void add(Element element) {
@@ -356,7 +391,7 @@ class PageReader final : public std::enable_shared_from_this<PageReader> {
   void finish() {
     // Comparing a version means reading the page again, which must not need a confirmation.
     if (request_.from.empty() && page_.next.empty() && !request_.field && request_.path == "$" &&
-        !request_.is_confirmed && !page_.needs_confirmation)
+        !request_.is_confirmed && !page_.needs_confirmation && !holds_array())
       page_.version = version_of_all(page_.elements);
     on_page_(std::move(page_));
   }

@@ -40,8 +40,9 @@ struct Page {
   bool is_size_known = true;
   std::optional<std::int64_t> memory = {};
   std::vector<Element> elements = {};
-  std::string next = {};     // empty: this is the last page
-  std::string version = {};  // of the whole key; empty unless this is its only page
+  std::string next = {};  // empty: this is the last page
+  // Of the whole key. It is empty unless this is the only page, or the first of an opaque value.
+  std::string version = {};
   bool needs_confirmation = false;
 };
 

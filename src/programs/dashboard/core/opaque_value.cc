@@ -51,16 +51,19 @@ std::optional<client::Words> OpaqueValue::content_command(const std::string& key
   // The summary of a top-k list has only its options.
   if (type.name == kTopKType && summary_field(summary, "k").value_or(0) <= kMemorySamples)
     return client::Words{"TOPK.LIST", key, "WITHCOUNT"};
+  // TS.INCRBY can change the newest sample without changing the summary.
+  if (type.name == values::kTimeSeriesType.name) return client::Words{"TS.GET", key};
   return std::nullopt;
 }
 
 std::string OpaqueValue::evidence(const resp::Value& content) const {
   std::string all;
-  append_reply(all, summary);
   append_reply(all, content);
-  // The memory can also change without a write, so it counts only if nothing better is known.
-  if (!is_cheap_to_dump(*this) || content.is_error()) all += std::to_string(memory.value_or(0));
-  return all;
+  // The memory and the summary can also change without a write, as when a t-digest is merged in
+  // order to be saved. They count only if nothing better is known.
+  if (is_cheap_to_dump(*this) && !content.is_error()) return all;
+  append_reply(all, summary);
+  return all + std::to_string(memory.value_or(0));
 }
 
 }  // namespace banyan::dashboard

@@ -1,5 +1,6 @@
-// Opaque values: those whose elements the dashboard cannot show, such as vector sets, filters and
-// the types of modules. It only learns their size, and whether they have changed.
+// Opaque values: those whose elements the dashboard cannot edit, such as arrays, time series,
+// vector sets and the types of modules. This file finds out their size, and whether they have
+// changed.
 //
 // Vocabulary   The *summary* of a value is the reply to the INFO command of its type.
 // How it works The version of a small value covers its DUMP, and thus every change. A DUMP of a

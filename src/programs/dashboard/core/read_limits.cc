@@ -13,9 +13,9 @@ bool may_have_huge_element(Bytes type, std::int64_t size, const MemoryEstimates&
   const auto is_far_off = [&](std::int64_t estimate) {
     return 5 * std::max(estimate, memory.by_many) > 7 * std::min(estimate, memory.by_many);
   };
-  // Banyan knows the exact memory of sets, so its estimates reveal nothing. Members are rarely
-  // long.
-  if (type == "set" || type == "zset") return average > kLargeAverage;
+  // Banyan knows the exact memory of sets and arrays, so its estimates reveal nothing. Their
+  // elements are rarely long.
+  if (type == "set" || type == "zset" || type == "array") return average > kLargeAverage;
   // Redis includes the newest block of a stream in every estimate, so a huge entry there looks like
   // many large ones. With very many entries, many large ones are far more likely.
   constexpr std::int64_t kDoubtfulBytes = 16 << 20, kDoubtfulEntriesMax = 25'000;
