@@ -121,7 +121,7 @@ def test_the_role_look_changes_nothing(nodes: Nodes):
     assert status == 403 and b"the role operate" in why
     for role, paths in (("operate", "backup nodes/add nodes/remove"),
                         ("edit", "stream/claim stream/acknowledge"),
-                        ("read", "stream/groups export/tree export/found export/key")):
+                        ("read", "data/series stream/groups export/tree export/found export/key")):
         for path in paths.split():
             assert f"the role {role}" in page.fetch(f"/api/{path}", "a", "ann", {})[1].decode()
 

@@ -27,6 +27,7 @@ const STREAM_COLUMNS_MAX = 12;
 const HEADINGS: Record<string, string[]> = {
   hash: ["Field", "Value"],
   list: ["Index", "Value"],
+  array: ["Index", "Value"],
   set: ["Member"],
   zset: ["Member", "Score"],
   [text.DOCUMENT]: ["Path", "Value"],

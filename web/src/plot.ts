@@ -1,8 +1,8 @@
 // Draws one measure over time with uPlot. The axis begins at 0, unknown samples stay gaps, events
-// are vertical lines, and all plots of the page share one cursor. Dragging chooses a range.
+// are vertical lines, and all plots of the page share one cursor. Dragging chooses a range. Data of
+// any other magnitude come with a Frame in place of a Scale.
 import uPlot from "uplot";
 import type { Span } from "./range";
-import type { Entry } from "./store";
 import * as text from "./text";
 
 export interface Scale {
@@ -10,6 +10,19 @@ export interface Scale {
   least: number; // the axis reaches at least this far, so that noise near 0 looks small
   most?: number; // the measure cannot exceed this
   isBinary?: boolean; // ticks are powers of two
+}
+
+export interface Tick {
+  at: number;
+  label: string;
+}
+
+// Labels a curve whose times and values have both been mapped to the range from 0 to 1. If that has
+// two lines, they are the upper and the lower edge of a band.
+export interface Frame {
+  timeTicks: (widthPx: number) => Tick[];
+  valueTicks: Tick[];
+  tip: (sample: number) => string[];
 }
 
 export interface Line {
@@ -23,14 +36,16 @@ export interface Curve {
   times: number[];
   lines: Line[]; // a Plot keeps their number
   limit: number; // is drawn when the values come near it; 0 if there is none
-  events: (Entry & { at: number })[]; // `at` is the time at which an event is drawn
+  events: { at: number; time: number; text: string }[]; // `at` is where an event is drawn
 }
 
 const FONT = '11px "IBM Plex Sans", sans-serif';
+export const CHARACTER_PX = 7; // no digit of that font is wider
+const FRAME_MARGIN = 0.04;
 const EVENT_REACH_PX = 6;
 const EVENTS_SHOWN_MAX = 3;
-const DAY_MS = 86_400_000;
-const TIME_STEPS_MS = [
+export const DAY_MS = 86_400_000;
+export const TIME_STEPS_MS = [
   ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1000),
   ...[1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 4320].map((min) => min * 60_000),
 ];
@@ -65,7 +80,7 @@ function tickStep(top: number, isBinary = false): number {
   ) ?? 1;
 }
 
-function timeLabel(time: number, step: number): string {
+export function timeLabel(time: number, step: number): string {
   const date = new Date(time);
   if (step < 60_000) return date.toLocaleTimeString("en-GB");
   return step >= DAY_MS
@@ -73,10 +88,35 @@ function timeLabel(time: number, step: number): string {
     : date.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
 }
 
+const tickLabel = (scale: Scale, tick: number) =>
+  tick === 0 ? "0" : scale.show(tick).replace(/\d+\.\d+/, (digits) => `${+digits}`);
+
 // A sample between two gaps has no line, so it is drawn as a point.
 function loneSamples(values: Line["values"]): number[] {
   const isKnown = (at: number) => (values[at] ?? null) !== null;
   return [...values.keys()].filter((at) => isKnown(at) && !isKnown(at - 1) && !isKnown(at + 1));
+}
+
+const AXIS = { font: FONT, stroke: () => colour("--quiet"), ticks: { show: false }, gap: 6 };
+const TIME_AXIS = { ...AXIS, size: 24, grid: { show: false } };
+const VALUE_AXIS = { ...AXIS, space: 1, grid: { width: 1, stroke: () => colour("--hairline") } };
+
+function framedAxes({ timeTicks, valueTicks }: Frame): Partial<uPlot.Options> {
+  const ticked = (ticksOf: (plot: uPlot) => Tick[]): uPlot.Axis => ({
+    splits: (plot) => ticksOf(plot).map((tick) => tick.at),
+    values: (plot) => ticksOf(plot).map((tick) => tick.label),
+  });
+  const size = 12 + CHARACTER_PX * Math.max(3, ...valueTicks.map((tick) => tick.label.length));
+  return {
+    scales: {
+      x: { time: false, range: () => [0, 1] },
+      y: { range: () => [-FRAME_MARGIN, 1 + FRAME_MARGIN] },
+    },
+    axes: [
+      { ...TIME_AXIS, ...ticked((plot) => timeTicks(plot.width - size)) },
+      { ...VALUE_AXIS, ...ticked(() => valueTicks), size },
+    ],
+  };
 }
 
 export class Plot {
@@ -88,7 +128,7 @@ export class Plot {
 
   constructor(
     box: HTMLElement,
-    private readonly scale: Scale,
+    private readonly scale: Scale | Frame,
     private curve: Curve,
     private readonly onZoom: (span: Span) => void,
   ) {
@@ -116,8 +156,7 @@ export class Plot {
   }
 
   private options(): Omit<uPlot.Options, "width" | "height"> {
-    const axis = { font: FONT, stroke: () => colour("--quiet"), ticks: { show: false }, gap: 6 };
-    const isShort = () => this.curve.to - this.curve.from < SECONDS_SHOWN_MS;
+    const isBand = "tip" in this.scale && this.curve.lines.length === 2;
     return {
       ms: 1,
       padding: [8, 16, 0, 0],
@@ -128,24 +167,9 @@ export class Plot {
         sync: { key: "page", filters: { pub: (type) => type === "mousemove" } },
         points: { size: 7, fill: (_plot, series) => this.colourOf(series - 1) },
       },
-      scales: {
-        x: { range: () => [this.curve.from, this.curve.to] },
-        y: { range: (_plot, _least, most) => [0, this.top(most ?? 0)] },
-      },
-      axes: [
-        {
-          ...axis, size: 24, space: () => (isShort() ? 64 : 52), grid: { show: false },
-          incrs: () => TIME_STEPS_MS.filter((step) => isShort() || step >= 60_000),
-          values: (_plot, times, _axis, _space, step) => times.map((at) => timeLabel(at, step)),
-        },
-        {
-          ...axis, size: 58, space: 1, grid: { width: 1, stroke: () => colour("--hairline") },
-          splits: (_plot, _axis, _least, most) =>
-            Array.from({ length: Math.floor(most / this.step) + 1 }, (_, i) => i * this.step),
-          values: (_plot, ticks) => ticks.map((tick) => this.tickLabel(tick)),
-        },
-      ],
+      ...("tip" in this.scale ? framedAxes(this.scale) : this.scaledAxes(this.scale)),
       series: [{}, ...this.curve.lines.map((_, number) => this.seriesOf(number))],
+      bands: isBand ? [{ series: [1, 2], fill: () => `${this.colourOf(0)}40` }] : [],
       hooks: {
         draw: [() => this.drawMarks()],
         setCursor: [() => this.showTip()],
@@ -154,8 +178,32 @@ export class Plot {
     };
   }
 
+  private scaledAxes(scale: Scale): Partial<uPlot.Options> {
+    const isShort = () => this.curve.to - this.curve.from < SECONDS_SHOWN_MS;
+    return {
+      scales: {
+        x: { range: () => [this.curve.from, this.curve.to] },
+        y: { range: (_plot, _least, most) => [0, this.top(scale, most ?? 0)] },
+      },
+      axes: [
+        {
+          ...TIME_AXIS, space: () => (isShort() ? 64 : 52),
+          incrs: () => TIME_STEPS_MS.filter((step) => isShort() || step >= 60_000),
+          values: (_plot, times, _axis, _space, step) => times.map((at) => timeLabel(at, step)),
+        },
+        {
+          ...VALUE_AXIS, size: 58,
+          splits: (_plot, _axis, _least, most) =>
+            Array.from({ length: Math.floor(most / this.step) + 1 }, (_, i) => i * this.step),
+          values: (_plot, ticks) => ticks.map((tick) => tickLabel(scale, tick)),
+        },
+      ],
+    };
+  }
+
   private colourOf(number: number): string {
-    return colour(this.curve.lines.length > 1 ? strokeOf(number).colour : "--plot");
+    const hasSeveral = this.curve.lines.length > 1 && !("tip" in this.scale);
+    return colour(hasSeveral ? strokeOf(number).colour : "--plot");
   }
 
   private seriesOf(number: number): uPlot.Series {
@@ -165,7 +213,7 @@ export class Plot {
       width: 1.5,
       stroke,
       dash: strokeOf(number).dash.map((length) => length * uPlot.pxRatio),
-      fill: this.curve.lines.length > 1 ? undefined : () => `${stroke()}1f`,
+      fill: this.curve.lines.length > 1 || "tip" in this.scale ? undefined : () => `${stroke()}1f`,
       points: { show: false, size: 4, fill: stroke, filter },
     };
   }
@@ -178,22 +226,18 @@ export class Plot {
   }
 
   // The values of the sample `at`, the largest first. Those of several lines have their names.
-  private valuesAt(at: number, count: number): string {
+  private valuesAt(scale: Scale, at: number, count: number): string {
     const lines = this.curve.lines.toSorted((a, b) => (b.values[at] ?? -1) - (a.values[at] ?? -1));
-    const row = ({ name, values }: Line) => `${this.scale.show(values[at] ?? null)} ${name}`.trim();
+    const row = ({ name, values }: Line) => `${scale.show(values[at] ?? null)} ${name}`.trim();
     return lines.slice(0, count).map(row).join("\n");
   }
 
-  private tickLabel(tick: number): string {
-    return tick === 0 ? "0" : this.scale.show(tick).replace(/\d+\.\d+/, (digits) => `${+digits}`);
-  }
-
   // Chooses the ticks for values up to `most`, and returns the highest one.
-  private top(most: number): number {
+  private top(scale: Scale, most: number): number {
     const { limit } = this.curve;
-    const wanted = Math.max(most * 1.05, most > limit / 2 ? limit : 0, this.scale.least);
-    const top = Math.min(wanted, this.scale.most ?? Infinity);
-    this.step = tickStep(top, this.scale.isBinary);
+    const wanted = Math.max(most * 1.05, most > limit / 2 ? limit : 0, scale.least);
+    const top = Math.min(wanted, scale.most ?? Infinity);
+    this.step = tickStep(top, scale.isBinary);
     return Math.ceil(top / this.step) * this.step;
   }
 
@@ -223,17 +267,14 @@ export class Plot {
   }
 
   // Every plot shows its value at the cursor. The one under the pointer adds the time and events.
-  private showTip(): void {
+  private scaledTip(scale: Scale, left: number): string[] {
     const { over, cursor } = this.plot;
-    const left = cursor.left ?? -1;
-    this.tip.hidden = left < 0;
-    if (left < 0) return;
     const { times, events } = this.curve;
     const at = cursor.idx ?? 0;
     const pointed = this.plot.posToVal(left, "x");
     const isSampled = times.length > 1 && pointed >= 2 * times[0] - times[1];
     const isPointed = over.matches(":hover");
-    const lines = [this.valuesAt(isSampled ? at : -1, isPointed ? VALUES_SHOWN_MAX : 1)];
+    const lines = [this.valuesAt(scale, isSampled ? at : -1, isPointed ? VALUES_SHOWN_MAX : 1)];
     if (isPointed) {
       const near = events.filter(
         (event) => Math.abs(this.plot.valToPos(event.at, "x") - left) <= EVENT_REACH_PX,
@@ -244,6 +285,16 @@ export class Plot {
       if (near.length > shown.length)
         lines.push(`and ${text.plural(near.length - shown.length, "earlier event")}`);
     }
+    return lines;
+  }
+
+  private showTip(): void {
+    const { over, cursor } = this.plot;
+    const left = cursor.left ?? -1;
+    this.tip.hidden = left < 0;
+    if (left < 0) return;
+    const { scale } = this;
+    const lines = "tip" in scale ? scale.tip(cursor.idx ?? 0) : this.scaledTip(scale, left);
     this.tip.replaceChildren(
       ...lines.map((line) => Object.assign(document.createElement("div"), { textContent: line })),
     );

@@ -96,12 +96,16 @@ export function length(from: number | null): string {
 
 // TYPE gives this name to a JSON document.
 export const DOCUMENT = "ReJSON-RL";
-export const typeName = (type: string) => (type === DOCUMENT ? "JSON" : type);
+export const SERIES = "TSDB-TYPE";
+const TYPE_NAMES = new Map([
+  [DOCUMENT, "JSON"], [SERIES, "time series"], ["TDIS-TYPE", "t-digest"],
+]);
+export const typeName = (type: string) => TYPE_NAMES.get(type) ?? type;
 
 // Of a value, by its type.
 export function sizeOf(type: string, size: number): string {
   if (type === "string") return bytes(size);
-  return `${size} element${size === 1 ? "" : "s"}`;
+  return plural(size, type === SERIES ? "sample" : "element");
 }
 
 export function slots(ranges: [number, number][]): string {

@@ -9,8 +9,9 @@ import type { Element } from "./elements";
 import { exactly, idOf } from "./key_list";
 import { Action } from "./operation";
 import { Empty, Facts, Loading } from "./parts";
+import { Series } from "./series";
 import * as text from "./text";
-import { DOCUMENT, shownBytes } from "./text";
+import { DOCUMENT, SERIES, shownBytes } from "./text";
 import type { Bytes } from "./text";
 
 const careful = 1; // the dashboard then refuses what could delay a server, or asks first
@@ -28,7 +29,7 @@ interface Page {
   bytes: number | null;
   next: string;
   elements: Element[];
-  version: string; // empty: the key has more than this page
+  version: string; // empty: only the size of the key can be compared
   needs_confirmation: boolean;
   path: string; // in a document; it comes from the request
 }
@@ -57,7 +58,8 @@ function usePages(home: Home, reads: number) {
       const all = [...(from && page ? page.elements : []), ...more.elements];
       // A SCAN command can return an element twice.
       const elements = [...new Map(all.map((each) => [idOf(each.name), each])).values()];
-      setPage({ ...more, elements, path: more.type === DOCUMENT ? path : ROOT });
+      const { version } = from && page ? page : more; // that of an array comes with its first page
+      setPage({ ...more, elements, version, path: more.type === DOCUMENT ? path : ROOT });
       setReadAt(Date.now());
       setHugeField(null);
       setError("");
@@ -158,8 +160,9 @@ function DeleteForm({ page, change, close }: { page: Page; change: Change; close
 
 function KeyFacts({ page, readAt }: { page: Page; readAt: number }) {
   const count = page.size === null ? text.UNKNOWN : exactly(page.size);
+  const counted = page.type === SERIES ? "Samples" : "Elements";
   const facts: [string, string][] = [
-    page.type === "string" ? ["Length", text.bytes(page.size)] : ["Elements", count],
+    page.type === "string" ? ["Length", text.bytes(page.size)] : [counted, count],
     ["Memory", text.bytes(page.bytes)],
     ["Expires", page.ttl_ms < 0 ? "never" : `in ${text.span(page.ttl_ms)}`],
     ["Read at", text.clock(readAt)],
@@ -247,6 +250,9 @@ function Content(props: BodyProps & { indents: boolean; edit: (element: Element)
   if (elements.length > 0)
     return <Elements {...{ type, elements, on }} indents={props.indents} isWhole={isWhole(page)} />;
   if (page.needs_confirmation) return null;
+  if (type === SERIES) return <Series home={props.home} page={page} />;
+  if (type === "array")
+    return <Empty title="The elements cannot be read">The server does not permit ARSCAN.</Empty>;
   if (type === DOCUMENT) return <Empty title="There is no value at this path" />;
   if (TYPES.includes(page.type)) return <Empty title="There are no elements to show" />;
   return <Empty title="This type cannot be shown">You can set its expiry, or delete it.</Empty>;

@@ -456,8 +456,8 @@ const Value& member_of_pairs(const Value& pairs, Bytes name) {
 std::span<const Route> data_routes() {
   static const std::vector<Route> routes = [] {
     std::vector<Route> all;
-    for (const auto table :
-         {key_list_routes(), std::span<const Route>(kValueRoutes), export_routes(), index_routes()})
+    for (const auto table : {key_list_routes(), std::span<const Route>(kValueRoutes),
+                             export_routes(), index_routes(), series_routes()})
       all.insert(all.end(), table.begin(), table.end());
     return all;
   }();

@@ -1,6 +1,6 @@
 // The parts that the routes for keys and values share. api_data.cc has the routes for one key,
-// api_data_keys.cc those for many keys, api_data_exports.cc those that return CSV, and
-// api_data_indexes.cc those for search indexes.
+// api_data_keys.cc those for many keys, api_data_exports.cc those that return CSV,
+// api_data_indexes.cc those for search indexes, and api_data_series.cc that for time series.
 //
 // Threads   The main loop's thread.
 // Failure   A function that returns no result has answered the call with an error.
@@ -41,5 +41,6 @@ const resp::Value& member_of_pairs(const resp::Value& pairs, Bytes name);
 std::span<const Route> key_list_routes();
 std::span<const Route> export_routes();
 std::span<const Route> index_routes();
+std::span<const Route> series_routes();
 
 }  // namespace banyan::dashboard
