@@ -38,6 +38,19 @@ TEST(ExtendedTest, a_text_is_rounded_once) {
     EXPECT_EQ(read_extended(text, nullptr, kDoubleBits), std::strtod(text, nullptr)) << text;
 }
 
+TEST(ExtendedTest, a_short_decimal_is_read_as_any_other_text) {
+  Rng rng(2);
+  for (int i = 0; i < 20'000; ++i) {
+    std::string text = std::to_string(rng.below(1ULL << rng.below(64)));
+    if (rng.chance(0.9)) text.insert(rng.below(text.size() + 1), ".");
+    if (rng.chance(0.5)) text.insert(0, "-");
+    ASSERT_EQ(parse_long_double(text), read_extended(text.c_str(), nullptr)) << text;
+  }
+  EXPECT_TRUE(std::signbit(parse_long_double("-0.0").value_or(1)));
+  for (const Bytes text : {"", "-", ".", "-.", "1.2.3", "--1", "1-"})
+    EXPECT_FALSE(parse_long_double(text)) << text;
+}
+
 TEST(ExtendedTest, digits_and_range_are_the_same_on_every_processor) {
   EXPECT_EQ(format_long_double(add_extended(5000, parse_long_double("200.1").value_or(0))),
             "5200.10000000000000009");

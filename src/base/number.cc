@@ -76,7 +76,30 @@ std::optional<double> parse_double(Bytes text) {
   return parse_floating<double>(text, std::strtod);
 }
 
+// Up to 19 digits and their power of ten are exact in extended precision, so one division rounds
+// as strtold() does, in a fraction of its time. Returns nullopt for any other text.
+static std::optional<long double> parse_short_decimal(Bytes text) {
+  const bool is_negative = text.starts_with('-');
+  text.remove_prefix(is_negative ? 1 : 0);
+  if (text.empty() || text.size() > 19 || text[0] == '.') return std::nullopt;
+  std::uint64_t digits = 0, divisor = 0;
+  for (const char c : text) {
+    if (c == '.' && divisor == 0) {
+      divisor = 1;
+      continue;
+    }
+    if (c < '0' || c > '9') return std::nullopt;
+    digits = digits * 10 + static_cast<std::uint64_t>(c - '0');
+    divisor *= 10;
+  }
+  const long double size = static_cast<long double>(digits) /
+                           static_cast<long double>(std::max<std::uint64_t>(divisor, 1));
+  return is_negative ? -size : size;
+}
+
 std::optional<long double> parse_long_double(Bytes text) {
+  if constexpr (std::numeric_limits<long double>::digits == kExtendedBits)
+    if (const std::optional<long double> value = parse_short_decimal(text)) return value;
   return parse_floating<long double>(
       text, [](const char* from, char** end) { return read_extended(from, end); });
 }

@@ -38,6 +38,13 @@ void reply_result(resp::ReplyWriter& reply, long double number) {
   reply.bulk({text, static_cast<std::size_t>(size)});
 }
 
+struct Lower {
+  auto operator()(auto a, auto b) const { return b < a ? b : a; }
+};
+struct Higher {
+  auto operator()(auto a, auto b) const { return b > a ? b : a; }
+};
+
 // Combines the elements that `kRead` accepts, in the order of the range, which affects the
 // rounding of a sum.
 template <auto kRead, class Combine>
@@ -52,11 +59,17 @@ void reply_fold(Call& call, const Array& array, Range range) {
         result = result ? Combine()(*result, *number) : *number;
       i += step;
       if (!result) continue;
-      // This loop calls nothing, so the result stays in a register.
-      Number folded = *result;
-      for (; i != end && cells[i].kind() == Cell::Kind::integer; i += step)
-        folded = Combine()(folded, static_cast<Number>(cells[i].integer()));
-      result = folded;
+      if (i == end || cells[i].kind() != Cell::Kind::integer) continue;
+      // This loop calls nothing, so its result stays in a register. Only a sum needs the long
+      // double for its integers.
+      constexpr bool kIsSum = std::is_same_v<Combine, std::plus<>>;
+      using Folded = std::conditional_t<kIsSum, Number, std::int64_t>;
+      auto folded = static_cast<Folded>(cells[i].integer());
+      if constexpr (kIsSum) folded += *result;
+      for (i += step; i != end && cells[i].kind() == Cell::Kind::integer; i += step)
+        folded = Combine()(folded, static_cast<Folded>(cells[i].integer()));
+      result =
+          kIsSum ? static_cast<Number>(folded) : Combine()(*result, static_cast<Number>(folded));
     }
     return true;
   });
@@ -84,13 +97,6 @@ void reply_equal(Call& call, const Array& array, Range range) {
   });
   reply_unsigned(call.reply, count);
 }
-
-struct Lower {
-  long double operator()(long double a, long double b) const { return b < a ? b : a; }
-};
-struct Higher {
-  long double operator()(long double a, long double b) const { return b > a ? b : a; }
-};
 
 struct Aggregation {
   Bytes name;
