@@ -233,6 +233,34 @@ def test_a_rule_rests_while_its_destination_is_away(nodes: Nodes):
     assert rows_of(node) == rows_of(model)
 
 
+def test_a_rule_catches_up_on_whole_buckets_before_their_samples_expire(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("TS.CREATE", "raw", "RETENTION", 15)
+    node.call("TS.CREATE", "sums")
+    node.call("TS.CREATERULE", "raw", "sums", "AGGREGATION", "sum", 10)
+    node.call("TS.ADD", "raw", 1, 1)
+    payload = node.call("DUMP", "sums")
+    node.call("DEL", "sums")
+    for time in range(40, 60):
+        node.call("TS.ADD", "raw", time, 1)
+    node.call("RESTORE", "sums", 0, payload)
+    node.call("TS.ADD", "raw", 70, 1)
+    assert node.call("TS.RANGE", "sums", "-", "+") == [[0, "1"], [50, "10"]]
+
+
+def test_an_overwritten_sample_keeps_the_expired_ones_in_the_open_bucket(nodes: Nodes):
+    node = nodes.banyan()
+    expected = {"max": "1000", "sum": "1011", "count": "3", "first": "1000", "range": "995"}
+    node.call("TS.CREATE", "raw", "RETENTION", 15)
+    for name in expected:
+        node.call("TS.CREATE", name)
+        node.call("TS.CREATERULE", "raw", name, "AGGREGATION", name, 100)
+    node.call("TS.MADD", "raw", 1, 1000, "raw", 80, 5, "raw", 90, 7)
+    node.call("TS.DECRBY", "raw", 1, "TIMESTAMP", 90)
+    node.call("TS.ADD", "raw", 100, 1)
+    assert {name: node.call("TS.GET", name)[1] for name in expected} == expected
+
+
 def test_a_relay_copies_series_with_their_rules(nodes: Nodes):
     source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
     samples = started(source)

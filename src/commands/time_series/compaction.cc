@@ -115,6 +115,22 @@ void Compaction::feed(Rule& rule, Series& destination, Sample sample) {
   rule.gathered.add(sample);
 }
 
+// The samples count as they were before the new one let some of them expire. A closed bucket that
+// had already lost samples is left out, because its value would be wrong.
+void Compaction::catch_up(Rule& rule, Series& destination, Timestamp last_time,
+                          Timestamp next_time) {
+  Timestamp from = rule.open->last_time() + 1;
+  if (const std::int64_t retention = source_.options.retention;
+      retention != 0 && last_time - retention > from) {
+    const Bucket cut = rule.bucket_of(last_time - retention);
+    from = cut.start == last_time - retention || cut.ends_after(next_time) ? last_time - retention
+                                                                           : cut.last_time() + 1;
+  }
+  Cursor missed(source_.samples(), {from, last_time});
+  for (std::span<Sample> some = missed.next(); !some.empty(); some = missed.next())
+    for (const Sample& each : some) feed(rule, destination, each);
+}
+
 void Compaction::after_append(Sample sample, Timestamp last_time) {
   for (Rule& rule : rules()) {
     if (!rule.open) rule.open = rule.bucket_of(sample.time);
@@ -124,12 +140,7 @@ void Compaction::after_append(Sample sample, Timestamp last_time) {
     }
     Series* const destination = writable_destination(rule);
     if (destination == nullptr) continue;
-    if (!rule.open->ends_after(last_time)) {
-      Cursor missed(source_.samples(),
-                    {std::max(rule.open->last_time() + 1, source_.horizon()), last_time});
-      for (std::span<Sample> some = missed.next(); !some.empty(); some = missed.next())
-        for (const Sample& each : some) feed(rule, *destination, each);
-    }
+    if (!rule.open->ends_after(last_time)) catch_up(rule, *destination, last_time, sample.time);
     feed(rule, *destination, sample);
   }
 }
@@ -154,8 +165,11 @@ void Compaction::write_again(const Rule& rule, Series& destination, const Bucket
   put(rule, destination, {bucket.start, value});
 }
 
-void Compaction::after_late_sample(Sample sample, bool is_new) {
+// The open bucket is computed again from its samples, unless some of them may have expired and its
+// value can do without them.
+void Compaction::after_late_sample(Timestamp time, std::optional<double> replaced) {
   is_late_ = true;
+  const Sample sample{time, source_.samples().find(time).value_or(NAN)};
   for (Rule& rule : rules()) {
     const Bucket bucket = rule.bucket_of(sample.time);
     const Bucket open = rule.open.value_or(rule.bucket_of(source_.samples().last().time));
@@ -163,8 +177,12 @@ void Compaction::after_late_sample(Sample sample, bool is_new) {
       if (Series* const destination = writable_destination(rule))
         write_again(rule, *destination, bucket);
     } else if (bucket.start == open.start) {
-      rule.open&& is_new&& rule.gathered.ignores_order() ? rule.gathered.add(sample)
-                                                         : gather_again(rule, open);
+      if (rule.open && !replaced && rule.gathered.ignores_order()) {
+        rule.gathered.add(sample);
+      } else if (!rule.open || open.start >= source_.horizon() ||
+                 !rule.gathered.try_correct(replaced, sample.value)) {
+        gather_again(rule, open);
+      }
     }
   }
 }

@@ -19,7 +19,8 @@ class Compaction {
 
   // `last_time` is that of the newest sample before the change.
   void after_append(Sample sample, Timestamp last_time);
-  void after_late_sample(Sample sample, bool is_new);
+  // `replaced` is the value that this timestamp had.
+  void after_late_sample(Timestamp time, std::optional<double> replaced);
   void after_erase(time_series::TimeRange range, Timestamp last_time);
 
   bool has_effects() const { return !changes_.empty(); }
@@ -42,6 +43,7 @@ class Compaction {
   Series* writable_destination(const Rule& rule);
   void feed(Rule& rule, Series& destination, Sample sample);
   void close_bucket(Rule& rule, Series& destination, Sample next);
+  void catch_up(Rule& rule, Series& destination, Timestamp last_time, Timestamp next_time);
   void gather_again(Rule& rule, const Bucket& bucket);
   void write_again(const Rule& rule, Series& destination, const Bucket& bucket);
   void erase_for_rule(Rule& rule, Series& destination, time_series::TimeRange range,

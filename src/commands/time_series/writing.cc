@@ -90,6 +90,9 @@ DuplicatePolicy policy_of(const Call& call, const Series& series) {
 Result<bool> store_sample(Series& series, Sample sample, DuplicatePolicy policy,
                           Compaction& compaction, Timestamp& reported) {
   const Timestamp last_time = series.samples().empty() ? 0 : series.samples().last().time;
+  const std::optional<double> replaced = series.links() != nullptr && sample.time <= last_time
+                                             ? series.samples().find(sample.time)
+                                             : std::nullopt;
   const Added added = series.add(sample, policy);
   reported = added == Added::ignored ? last_time : sample.time;
   if (added == Added::expired) return refuse("Timestamp is older than retention");
@@ -100,7 +103,7 @@ Result<bool> store_sample(Series& series, Sample sample, DuplicatePolicy policy,
   if (added > Added::replaced) return false;
   if (series.links() == nullptr) return true;
   added == Added::appended ? compaction.after_append(sample, last_time)
-                           : compaction.after_late_sample(sample, added == Added::inserted);
+                           : compaction.after_late_sample(sample.time, replaced);
   return true;
 }
 

@@ -199,6 +199,25 @@ bool Accumulator::ignores_order() const {
          aggregator != Aggregator::twa;
 }
 
+bool Accumulator::try_correct(std::optional<double> old, double value) {
+  if (count == 0) return false;
+  if (aggregator == Aggregator::first) return true;
+  if (!old || !ignores_order() || is_mean || !std::isfinite(*old) || !std::isfinite(value))
+    return false;
+  const bool loses_low = aggregator != Aggregator::max && *old == low && value > low;
+  const bool loses_high = aggregator != Aggregator::min && *old == high && value < high;
+  if (aggregator == Aggregator::min || aggregator == Aggregator::max ||
+      aggregator == Aggregator::range) {
+    if (loses_low || loses_high) return false;
+    low = std::min(low, value);
+    high = std::max(high, value);
+  } else if (!is_count(aggregator)) {
+    sum += value - *old;
+    if (is_variance(aggregator)) squares += value * value - *old * *old;
+  }
+  return true;
+}
+
 bool Accumulator::is_imprecise() const {
   constexpr double kCancelled = 1e-6;
   return is_variance(aggregator) && !is_shifted && count > 1 &&

@@ -54,6 +54,9 @@ struct Accumulator {
   double result() const;
   // Whether a late sample can simply be added.
   bool ignores_order() const;
+  // Puts a value in the place of another that was added, and is not the first sample. Returns
+  // false, and changes nothing, if the result cannot be known without the samples.
+  bool try_correct(std::optional<double> old, double value);
   // Whether the digits of a variance have cancelled, so that shifted sums would be more precise.
   bool is_imprecise() const;
 };
