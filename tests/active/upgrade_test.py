@@ -178,3 +178,15 @@ def test_a_site_is_rolled_back_after_both_have_freed_renewed_keys(nodes: Nodes):
     story.settle()
     for name, (push, expected), owner in itertools.product(TWO, pushes.items(), TWO):
         assert story[name].call("LRANGE", f"{push}:{owner}", 0, -1) == expected
+
+
+def test_a_site_reports_that_it_withholds_its_writes_from_an_earlier_version(nodes: Nodes):
+    story = Upgrade(nodes, "withheld", TWO, previous_server())
+    story.step(None, upgrades="ams")
+    story["ams"].call("CONFIG", "SET", "active-home", "series ams")
+    wait_until(lambda: story["ams"].call("TS.ADD", "series", 1, 1), "the home takes it", WAIT_S)
+    wait_until(lambda: "state=refused" in str(story["ams"].info()["active_peer0"]),
+               "the site reports the refusal", WAIT_S)
+    story.replace("fra", server_path())
+    wait_until(lambda: "state=online" in str(story["ams"].info()["active_peer0"]) and
+               story["fra"].call("EXISTS", "series"), "the writes arrive", WAIT_S)

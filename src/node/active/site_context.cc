@@ -10,10 +10,10 @@ std::string SiteContext::refuse(std::string reason) {
 }
 
 std::string SiteContext::refuse_documents(const std::string& site, Bytes what) {
-  return refuse(
-      fmt::format("{0} has {2} or writes to them, which the version of {1} cannot "
-                  "hold. Upgrade {1}, and it will receive the writes that it has missed",
-                  data.site().name(), site, what));
+  return withheld_from[site] = refuse(
+             fmt::format("{0} has {2} or writes to them, which the version of {1} cannot "
+                         "hold. Upgrade {1}, and it will receive the writes that it has missed",
+                         data.site().name(), site, what));
 }
 
 std::string SiteContext::too_old_text(const std::string& site) {

@@ -70,8 +70,10 @@ struct SiteContext {
   std::vector<std::string> names;    // the names of all sites, sorted
   std::set<std::string> online;      // the sites to which this node has working links
   std::set<std::string> exchanging;  // the sites that are linked, but wait for some copy
-  std::set<std::string> refusals;    // the reasons that refuse() has logged
-  active::Protocols protocols;  // of the sites without a link, as the others have reported them
+  // Why each of these sites cannot be sent our writes. It leaves when it has received all of them.
+  std::map<std::string, std::string> withheld_from;
+  std::set<std::string> refusals;  // the reasons that refuse() has logged
+  active::Protocols protocols;     // of the sites without a link, as the others have reported them
   active::Slots served;
   active::Progress kept;      // the writes that this site's replicas and disk also have
   std::uint64_t version = 0;  // increases when the content of a report may have changed

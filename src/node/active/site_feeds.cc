@@ -131,6 +131,7 @@ bool SiteFeeds::send(Feed& feed) {
   }
   active::Report report = context_.data.peers().report(feed.has, context_.kept);
   const bool is_complete = report.is_complete = feed.next == journal.end();
+  if (is_complete) context_.withheld_from.erase(feed.site);
   feed.version = context_.version;
   const Instant now = context_.now();
   const active::HomeMoves& moves = context_.data.site().home_moves();
