@@ -139,6 +139,9 @@ class Writer(Client):
                 write.end(outcome_of(error))
             if is_away and ("HOMESITE" in str(error) or "EXECABORT" in str(error)):
                 return
+            if duty.data.loss_error and duty.data.loss_error in str(error):
+                for command in duty.data.stock(duty.key):
+                    self.route.call(duty.tag, *command)
             raise
         for write in writes:
             write.end(Outcome.acknowledged)

@@ -131,6 +131,7 @@ class Data(Row):
     shows_repeats: bool = True   # False: a mark may be found although its write did not run
     deletes: bool = False        # the mark of a write is that a member is gone
     is_renewed: bool = False     # each write is followed by PEXPIRE
+    loss_error: str = ""         # how a write fails if its stock is gone, which is then made anew
     document: str = ""           # each write is preceded by its creation, in case it is missing
 
     def commands(self, key: str, mark: str) -> list[Command]:
@@ -175,7 +176,8 @@ TYPES = [
          read=lambda call, key, _: counted([text for _, text in call("ARSCAN", key, 0, 10**9)])),
     Data("t-digests", excludes=f"{WITHOUT_JSON} relay-onto-old-keys", weight=0.5,
          stock=lambda key: [("TDIGEST.CREATE", key)], mark=lambda _: "increment",
-         write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations),
+         write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations,
+         loss_error="T-Digest: key does not exist"),
     Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
          stock=lambda key: [("SADD", key, "last", *range(DELETED_MEMBERS))], shows_repeats=False),
     Data("renewed-expiry", is_renewed=True, weight=2),
