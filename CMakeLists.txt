@@ -144,7 +144,7 @@ include(cmake/page.cmake)
 banyan_folder(programs/check changes persist store values encodings log resp config os options base)
 banyan_folder(programs/relay changes client http net os options base)
 target_include_directories(banyan_relay SYSTEM PRIVATE ${RDKAFKA_INCLUDE})  # the library is loaded at run time
-banyan_folder(programs/backup search changes scripts keys client json http curl net os options base
+banyan_folder(programs/backup search changes scripts keys config client json http curl net os options base
   BATCHES ". restoring" store recording)
 target_link_libraries(banyan_backup PUBLIC pugixml zstd OpenSSL::Crypto)
 banyan_folder(programs/deploy AS deploy_program yaml deploy net os options base)

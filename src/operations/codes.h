@@ -76,6 +76,7 @@ enum class Code : std::uint8_t {
   certificate_expiring,
   dropped_writes,
   max_lag_differs,
+  series_settings_differ,
   lease_differs,
   voters_differ,
   voter_not_durable,

@@ -89,6 +89,21 @@ TEST_F(JudgeOfGroup, a_site_without_a_link_is_in_the_headline) {
   EXPECT_EQ(headline(), "Serving, but there is no link to site west; any one machine may fail.");
 }
 
+TEST_F(JudgeOfGroup, a_replica_of_redis_needs_its_settings_for_time_series) {
+  const auto report = [this](int machine, const char* policy) {
+    all.survey().on_report(
+        server_on(machine),
+        {.settings = {{"ts-encoding", "compressed"}, {"ts-duplicate-policy", policy}}}, all.now());
+  };
+  (void)headline();
+  report(1, "last");
+  for (const char* policy : {"block", "last"}) {
+    report(2, policy);
+    (void)headline();
+    EXPECT_EQ(all.codes().contains("series_settings_differ"), policy != Bytes("last"));
+  }
+}
+
 TEST_F(JudgeOfGroup, a_second_primary_that_takes_writes_is_in_the_headline) {
   replicas = 2;
   EXPECT_EQ(headline(), kAnyMachine);

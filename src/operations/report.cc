@@ -70,7 +70,7 @@ std::vector<Inquiry> server_inquiries(bool asks_about_cluster, bool has_sentinel
       {{{"CONFIG", "GET", "min-replicas-to-write", "primary-lease", "repl-voters", "appendonly",
          "appendfsync", "maxmemory-policy", "dir", "logfile", "maxmemory", "masteruser",
          "masterauth-file", "aclfile", "tls-ca-cert-file", "described-settings",
-         "cluster-require-full-coverage", "cluster-replica-no-failover"}},
+         "cluster-require-full-coverage", "cluster-replica-no-failover", "ts-*"}},
        kInterval},
       {{{"ACL", "LIST"}}, kInterval},
       {{}, 60s}};

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "operations/rules.h"
+#include "resp/series_settings.h"
 
 namespace banyan::operations {
 namespace {
@@ -47,6 +48,24 @@ void compare_lag_bounds(const Scene& scene, const std::string& address, const No
                             replica.facts.lag_bound_ms),
                 scene.platform.set("Give it the bound of its primary.", {address},
                                    {"primary-max-lag", std::to_string(wanted)})});
+}
+
+void compare_series_settings(const std::string& address, const Node& replica, const Node& primary,
+                             Findings& to) {
+  if (primary.facts.version.starts_with("Banyan") ||
+      primary.report.setting("ts-encoding").empty() ||
+      replica.report.setting("ts-encoding").empty() ||
+      resp::changed_series_settings(primary.report.settings) ==
+          resp::changed_series_settings(replica.report.settings))
+    return;
+  to.push_back(
+      {Level::warn,
+       Code::series_settings_differ,
+       address,
+       fmt::format("{} has other settings ts-* than its primary, which runs Redis.", address),
+       "Each of the two creates new time series by its own settings, so their data differ.",
+       {"Give it the values that CONFIG GET ts-* shows on the primary, and let it copy the "
+        "data again."}});
 }
 
 }  // namespace
@@ -107,6 +126,7 @@ void judge_successors(const Scene& scene, const Group& group, Findings& to) {
     if (!is_successor(node, group)) continue;
     has_successor = true;
     compare_lag_bounds(scene, address, node, primary, to);
+    compare_series_settings(address, node, primary, to);
     if (const std::vector<std::string> names = users_lacking(node, primary); !names.empty())
       to.push_back({Level::warn,
                     Code::users_differ,

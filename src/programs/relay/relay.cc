@@ -55,6 +55,7 @@ void Relay::stop() {
 void Relay::watch_source() {
   source_ = changes::watch_source(
       {env_, copier_, settings_.source, !settings_.target && !settings_.gives_values, log_});
+  if (!series_check_) series_check_.emplace(env_, settings_, log_);
 }
 
 std::vector<std::string> Relay::troubles() const {

@@ -12,6 +12,7 @@
 #include "changes/copier.h"
 #include "changes/sources/source.h"
 #include "programs/relay/command_line.h"
+#include "programs/relay/series_check.h"
 
 namespace banyan::relay {
 
@@ -49,6 +50,7 @@ class Relay {
   const Log log_;
   changes::Copier copier_;
   std::unique_ptr<changes::Source> source_;
+  std::optional<SeriesCheck> series_check_;
   std::map<std::string, Instant> logged_;  // when each error was last logged
   bool had_troubles_ = false;
   // The same for each kind of notice that may be frequent.

@@ -6,7 +6,7 @@ namespace banyan::search {
 
 std::unexpected<Error> too_much_memory(std::size_t bytes_max) {
   return fail(fmt::format(
-      "the query needs more than {} bytes of memory; select fewer documents or load fewer fields",
+      "the query needs more than {} bytes of memory; select fewer keys or load fewer fields",
       bytes_max));
 }
 

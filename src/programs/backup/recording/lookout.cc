@@ -60,6 +60,7 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
   if (std::exchange(asked_, primary) != primary) {
     line_.cancel();
     reports_at_ = {};
+    product_ = Product::unknown;
   }
   if (line_.is_busy()) return;
   changes::Questions questions;
@@ -68,6 +69,10 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
   if (loop_.now() >= measures_at_) questions.add({"INFO", "memory"});
   if (layout_.slots != 0) questions.add(layout_.question);
   if (suspects_slot_map_) questions.add({"HGET", topology::SlotMap::kKey, "map"});
+  // Only a Redis is asked for its settings, so the first question shows what kind of server it is.
+  const Product product = product_;
+  if (product == Product::unknown) questions.add({"INFO", "modules"});
+  if (product == Product::redis_with_series) questions.add({"CONFIG", "GET", "ts-*"});
   const bool reports = report && loop_.now() >= reports_at_;
   if (reports)
     questions.add({"REPLCONF", "BACKUP", std::to_string(report->base_age_s),
@@ -77,7 +82,8 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
                     .lacks_slot_map = suspects_slot_map_};
   line_.ask(
       primary, std::move(questions),
-      [this, sighting, reports, done = std::move(done)](Result<changes::Replies> replies) mutable {
+      [this, sighting, reports, product,
+       done = std::move(done)](Result<changes::Replies> replies) mutable {
         sighting.answered = loop_.precise_now();
         sighting.answered_at = loop_.unix_ms() + 1;  // it is rounded down
         if (replies && reports) {
@@ -86,11 +92,28 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
           replies->pop_back();
         }
         sees_shutdown_ = false;
+        if (replies && !take_series_settings(product, *replies, sighting)) return done();
         const Result<> taken =
             replies ? take(*replies, sighting) : std::unexpected(replies.error());
         trouble_ = taken ? "" : "cannot get the state of the primary: " + taken.error().describe();
         done();
       });
+}
+
+// Removes the last reply if it is about these settings. Returns false if they must be asked first.
+// A user who may not read them still gets backups, which are then replayed with the defaults.
+bool Lookout::take_series_settings(Product product, changes::Replies& replies, Sighting& sighting) {
+  if (product == Product::other) return true;
+  if (product == Product::redis_with_series) {
+    sighting.series_settings = resp::changed_series_settings(replies.back());
+    series_error_ = replies.back().is_error() ? replies.back().text : "";
+  } else if (!replies.back().is_error()) {
+    const std::string& server = replies[layout_.slots != 0 ? 3 : 2].text;
+    product_ = resp::is_redis_with_series(server + replies.back().text) ? Product::redis_with_series
+                                                                        : Product::other;
+  }
+  replies.pop_back();
+  return product == product_ || product_ == Product::other;
 }
 
 Result<> Lookout::take_slot_map(const resp::Value& reply) {

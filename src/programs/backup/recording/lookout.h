@@ -37,9 +37,14 @@ class Lookout {
   bool sees_shutdown() const { return sees_shutdown_; }
   // The source was one group, and now has the map of sharded groups. There are no more sightings.
   bool has_become_sharded() const { return has_become_sharded_; }
+  // Why the settings ts-* of a Redis cannot be read.
+  const std::string& series_error() const { return series_error_; }
   const std::string& trouble() const { return trouble_; }
 
  private:
+  enum class Product : std::uint8_t { unknown, redis_with_series, other };
+
+  bool take_series_settings(Product product, changes::Replies& replies, Sighting& sighting);
   Result<> take(const changes::Replies& replies, Sighting sighting);
   Result<> take_slot_map(const resp::Value& reply);
   Result<std::shared_ptr<const SlotView>> read_slots(const resp::Value& reply) const;
@@ -55,7 +60,8 @@ class Lookout {
   std::uint64_t keys_ = 0, memory_bytes_ = 0;
   std::optional<OtherClock> clock_;
   bool suspects_slot_map_ = false, has_become_sharded_ = false, sees_shutdown_ = false;
-  std::string trouble_;
+  Product product_ = Product::unknown;
+  std::string trouble_, series_error_;
 };
 
 }  // namespace banyan::backup

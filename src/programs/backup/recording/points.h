@@ -36,6 +36,7 @@ struct Sighting {
   std::optional<std::uint64_t> keys{};
   std::string run_id{};
   bool lacks_slot_map = false;  // the primary was asked for the map of sharded groups, and has none
+  resp::SeriesSettings series_settings{};
 };
 
 // A sighting whose offset is known to lie on the timeline of `base`, at or after the offset of that

@@ -102,6 +102,10 @@ std::unique_ptr<BaseUpload> Recorder::begin_base(const ShardRecorder& shard) {
       Base{.object = base_name(now, {writer_, ++base_count_}, repository_.keys),
            .shard = shard.name(),
            .time = now});
+  if (const std::string& error = shard.lookout().series_error(); !error.empty())
+    say("warning: the settings ts-* of the source cannot be read, so its writes to time series can "
+        "be restored only if they have their defaults: " +
+        error);
   ++base_counts_[shard.name()];
   bases_.push_back(base);
   return std::make_unique<BaseUpload>(repository_, packers_.at(base_count_ % packers_.size()), base,
@@ -268,6 +272,7 @@ void Recorder::begin_backup(const Round& round, const Point& point) {
     Base& base = next.backup.bases.emplace_back(*each.base);
     base.replication_id = each.sighting.position.replid;
     base.run_id = each.sighting.run_id;
+    base.series_settings = each.sighting.series_settings;
   }
   if (last_) next.backup.open_break = find_break(*last_, next);
   if (next.backup.open_break) say("warning: " + break_text(*next.backup.open_break));

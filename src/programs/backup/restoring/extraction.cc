@@ -129,6 +129,7 @@ Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
   owned_ = changes::set_of(plan_.point.shards[shard].slots, slots_);
   const bool has_log = spool_.of_shard(shard).size() > 0;
   Replay replay(slots_ == topology::Placement::kClusterSlots);
+  TRY_DO(replay.use(plan_.backup->bases[shard].series_settings));
   const auto on_key = [&](std::uint64_t database, persist::OwnedEntry entry) -> Result<> {
     if (has_log || database >= Replay::kDatabases) return replay.insert(database, std::move(entry));
     keep_if_late(static_cast<unsigned>(database), *entry);

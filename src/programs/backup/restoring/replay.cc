@@ -8,6 +8,7 @@
 #include "commands/call.h"
 #include "commands/keys/families.h"
 #include "commands/registry.h"
+#include "config/setting.h"
 #include "data/persist/long_aux.h"
 #include "os/process.h"
 #include "resp/index_writes.h"
@@ -62,6 +63,17 @@ void Replay::note_aux(Bytes name) {
   if (name.starts_with("banyan-")) author_ = json_commands::Author::banyan;
   if (name == "valkey-ver" && author_ == json_commands::Author::redis)
     author_ = json_commands::Author::valkey;
+}
+
+Result<> Replay::use(const resp::SeriesSettings& settings) {
+  config::Settings values;
+  for (const auto& [name, value] : settings)
+    if (const Result<> set =
+            config::assign(*config::find_setting(name), values, {&value, 1}, nullptr);
+        !set)
+      return std::unexpected(Error(set.error()).in("the source's " + name));
+  context_.time_series = values.time_series;
+  return {};
 }
 
 Result<> Replay::insert(std::uint64_t database, persist::OwnedEntry entry) {

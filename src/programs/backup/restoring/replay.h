@@ -14,6 +14,7 @@
 #include "commands/keys.h"
 #include "commands/session.h"
 #include "data/persist/owned_entry.h"
+#include "resp/series_settings.h"
 #include "search/schema/changes.h"
 
 namespace banyan::backup {
@@ -29,6 +30,7 @@ class Replay {
 
   // The auxiliary fields of the base show which kind of server has written the log.
   void note_aux(Bytes name);
+  Result<> use(const resp::SeriesSettings& settings);
   Result<> insert(std::uint64_t database, persist::OwnedEntry entry);
   Result<> add_function(Bytes code);
   // Old versions of Redis replicate relative expiry times, which count from this time.

@@ -23,5 +23,19 @@ TEST(Replay, json_writes_follow_the_server_that_has_written_the_base) {
   }
 }
 
+TEST(Replay, writes_to_series_follow_the_settings_of_their_redis) {
+  const auto changed = resp::changed_series_settings(resp::SeriesSettings{
+      {"ts-duplicate-policy", "last"}, {"ts-ignore-max-val-diff", "0.000000"}, {"port", "1"}});
+  ASSERT_EQ(changed.size(), 1U);
+  for (const resp::SeriesSettings& settings : {changed, {}}) {
+    Replay replay(false);
+    ASSERT_TRUE(replay.use(settings));
+    const std::vector<Bytes> addition = {"TS.ADD", "k", "1", "1"};
+    ASSERT_TRUE(replay.run({0, addition}));
+    EXPECT_EQ(replay.run({0, addition}).has_value(), !settings.empty());
+  }
+  EXPECT_FALSE(Replay(false).use({{"ts-duplicate-policy", "newest"}}));
+}
+
 }  // namespace
 }  // namespace banyan::backup

@@ -101,6 +101,11 @@ Result<resp::Value> read_document(Bytes text) {
 }
 
 void write_base(json::Writer& out, const Base& base) {
+  const auto write_settings = [&base](json::Writer& to) {
+    to.begin_object();
+    for (const auto& [name, value] : base.series_settings) to.member(name, value);
+    to.end_object();
+  };
   out.object({{"object", base.object},
               {"shard", json::bytes(base.shard)},
               {"timeline", base.timeline},
@@ -113,7 +118,8 @@ void write_base(json::Writer& out, const Base& base) {
               {"bytes", base.bytes},
               {"crc64", hex_text(base.checksum)},
               {"replication_id", base.replication_id},
-              {"run_id", base.run_id}});
+              {"run_id", base.run_id},
+              {"series_settings", write_settings}});
 }
 
 void write_break(json::Writer& out, const std::optional<Break>& open) {
@@ -204,19 +210,21 @@ Result<Backup> parse_backup(Bytes bytes) {
                 .slots = in.number<std::uint32_t>(document, "slots"),
                 .segment = in.number<std::uint64_t>(document, "segment")};
   for (const resp::Value& each : in.list(document, "bases"))
-    backup.bases.push_back({.object = in.text(each, "object"),
-                            .shard = in.text(each, "shard"),
-                            .timeline = in.text(each, "timeline"),
-                            .server = in.text(each, "server"),
-                            .time = in.number(each, "time"),
-                            .offset = in.number(each, "offset"),
-                            .first_segment = in.number<std::uint64_t>(each, "first_segment"),
-                            .keys = in.number<std::uint64_t>(each, "keys"),
-                            .functions = in.number<std::uint64_t>(each, "functions"),
-                            .bytes = in.number<std::uint64_t>(each, "bytes"),
-                            .checksum = in.hex(each, "crc64"),
-                            .replication_id = json::member(each, "replication_id").text,
-                            .run_id = json::member(each, "run_id").text});
+    backup.bases.push_back(
+        {.object = in.text(each, "object"),
+         .shard = in.text(each, "shard"),
+         .timeline = in.text(each, "timeline"),
+         .server = in.text(each, "server"),
+         .time = in.number(each, "time"),
+         .offset = in.number(each, "offset"),
+         .first_segment = in.number<std::uint64_t>(each, "first_segment"),
+         .keys = in.number<std::uint64_t>(each, "keys"),
+         .functions = in.number<std::uint64_t>(each, "functions"),
+         .bytes = in.number<std::uint64_t>(each, "bytes"),
+         .checksum = in.hex(each, "crc64"),
+         .replication_id = json::member(each, "replication_id").text,
+         .run_id = json::member(each, "run_id").text,
+         .series_settings = resp::changed_series_settings(json::member(each, "series_settings"))});
   if (const resp::Value& open = json::member(document, "break"); !open.is_null())
     backup.open_break = {in.number(open, "backup_before"), in.number(open, "backup_after"),
                          in.number<std::uint64_t>(open, "keys_before"),

@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/progress.h"
+#include "resp/series_settings.h"
 
 namespace banyan::backup {
 
@@ -43,6 +44,7 @@ struct Base {
   std::uint64_t checksum = 0;  // CRC-64 of the stored bytes
   // Those of the shard's primary at the first point of the backup. They may be empty.
   std::string replication_id{}, run_id{};
+  resp::SeriesSettings series_settings{};  // likewise, if that primary runs Redis
   bool operator==(const Base&) const = default;
 };
 
