@@ -63,10 +63,10 @@ std::string server_info(Node& node) {
   text += fmt::format(
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\n"
       "hz:{}\r\nconfigured_hz:{}\r\nlru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\n"
-      "io_threads_active:{}\r\n",
+      "io_threads_active:{}\r\nworker_threads:{}\r\n",
       node.listening_port(), now * 1000, uptime, uptime / 86400, settings.process.hz,
       settings.process.hz, (now / 1000) & 0xffffff, facts.executable, node.config().file(),
-      node.workers().size() > 1 ? 1 : 0);
+      node.workers().size() > 1 ? 1 : 0, node.workers().size());
   if (node.shutdown().is_waiting())
     text +=
         fmt::format("shutdown_in_milliseconds:{}\r\n",

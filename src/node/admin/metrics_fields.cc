@@ -13,6 +13,7 @@ constexpr MetricField kMetricFields[] = {
     {"hz"},
     {"configured_hz"},
     {"io_threads_active"},
+    {"worker_threads"},
     // clients
     {"connected_clients"},
     {"maxclients", "max_clients"},
