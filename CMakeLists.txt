@@ -120,7 +120,8 @@ banyan_folder(changes search client replication migration persist json resp base
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)
 banyan_folder(operations client resp base)
-banyan_folder(deploy operations catalog users client config options resp base)
+banyan_folder(balancer operations json topology options base)
+banyan_folder(deploy balancer operations catalog users client config options resp base)
 banyan_folder(deploy/yaml deploy base)
 target_link_libraries(banyan_yaml PUBLIC yaml-cpp)
 
@@ -138,7 +139,7 @@ banyan_folder(programs/dashboard/store AS dashboard_store dashboard http client 
 target_link_libraries(banyan_dashboard_store PUBLIC OpenSSL::Crypto)
 banyan_folder(programs/dashboard/slots AS dashboard_slots dashboard_store dashboard changes client resp base)
 banyan_folder(programs/dashboard/alerts AS dashboard_alerts dashboard_store dashboard json base)
-banyan_folder(programs/dashboard AS dashboard_program
+banyan_folder(programs/dashboard AS dashboard_program yaml balancer
   dashboard_alerts dashboard_slots dashboard_store dashboard search proxy_settings users client http curl net os options base)
 include(cmake/page.cmake)
 banyan_folder(programs/check changes persist store values encodings log resp config os options base)

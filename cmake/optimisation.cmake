@@ -6,7 +6,7 @@ set(cold_folders config options http curl protocols/sentinel protocols/migration
   protocols/quorum protocols/quorum_mode
   node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core
-  operations deploy deploy/yaml programs/deploy programs/operator programs/operator/running
+  operations balancer deploy deploy/yaml programs/deploy programs/operator programs/operator/running
   programs/dashboard/store programs/dashboard/alerts programs/banyan programs/banyan/doctor programs/banyan/takeover)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang refuses parsed headers of another level
   set(cold_level -O1)

@@ -36,8 +36,12 @@ spec:
           spec:
             type: object
             x-kubernetes-validations:
-            - rule: "!has(self.shards) || (self.mode == 'cluster' ? self.shards >= 3 : self.shards == 1)"
+            - rule: >-
+                !has(self.shards) || (type(self.shards) == string ? self.mode == 'cluster' :
+                self.mode == 'cluster' ? self.shards >= 3 : self.shards == 1)
               message: a cluster has three shards or more, and a group has one
+            - rule: "self.mode == 'cluster' || !has(self.balance) || self.balance == 'off'"
+              message: only a cluster can be balanced
             - rule: "self.durability != 'quorum' || (self.copies >= 3 && self.copies % 2 == 1)"
               message: "'durability: quorum' needs an odd number of copies, at least 3"
             - rule: has(self.tls) == has(oldSelf.tls)
@@ -77,9 +81,23 @@ spec:
                 enum: [async, quorum]
                 default: async
                 x-kubernetes-validations: [{rule: self == oldSelf, message: the durability cannot be changed}]
-              shards: {description: The number of shards of a cluster. The default is 3., type: integer, minimum: 1, maximum: 100}
+              shards:
+                description: "The number of shards of a cluster, or a range such as 3-6 for the balancer. The default is 3."
+                x-kubernetes-int-or-string: true
+                pattern: '^([3-9]|[1-9][0-9]|100)-([3-9]|[1-9][0-9]|100)$'
+                minimum: 1
+                maximum: 100
+              balance: {description: "With load, slots move when the load stays uneven. With dry-run, the status only lists the moves.", type: string, enum: ["off", dry-run, load]}
+              balanceAfter: {description: For how long a skew must last. The default is 3min., type: string}
+              balanceBusy: {description: The percentage of its capacity below which a shard is left alone. The default is 20., type: integer, minimum: 0, maximum: 100}
               copies: {description: "The number of servers in each shard, including its primary. A group of one has no Sentinels.", type: integer, minimum: 1, maximum: 9, default: 3}
               proxies: {description: The number of proxies., type: integer, minimum: 0, maximum: 100}
+              proxy:
+                description: How the proxies of a cluster treat commands with keys in several slots.
+                type: object
+                properties:
+                  pin: {description: Keep all keys on one shard under this hash tag., type: string, pattern: '^[a-zA-Z0-9][-_a-zA-Z0-9]*$'}
+                  nonAtomic: {description: "Run some of these commands in parts, without atomicity.", type: boolean}
               memory:
                 description: The most data that each server may hold, such as 1.5Gi.
                 x-kubernetes-int-or-string: true
@@ -241,6 +259,8 @@ spec:
               lastBackup: {description: When the last verified full backup was begun., type: string, format: date-time}
               backupDestination: {description: The place of the backups that lastBackup and BackedUp are about., type: string}
               copies: {description: "The number of servers that answer, in the shard that has the fewest.", type: integer}
+              shards: {description: The number of shards that is in effect., type: integer}
+              balance: {description: "What the balancer is doing, and its last decisions.", type: object, x-kubernetes-preserve-unknown-fields: true}
               selector: {description: The labels of the pods of the servers., type: string}
               requests:
                 description: The requests that were carried out.

@@ -11,35 +11,30 @@ namespace banyan::deploy {
 namespace {
 
 NextStep wait_for_exports(const View& view) {
-  constexpr std::int64_t kPauseAfterFailureS = 5;
-  for (const Seen& source : view.members)
-    for (const Export& each : source.exports) {
-      if (each.state == "failed" && each.age_s < kPauseAfterFailureS)
-        return make_step(Step::Kind::wait,
-                         "Moving slots from {} has failed, and will be repeated: {}", source.name,
-                         each.message);
+  for (const Seen& source : view.members) {
+    if (const Export* const failed = recently_failed_export(source))
+      return make_step(Step::Kind::wait,
+                       "Moving slots from {} has failed, and will be repeated: {}", source.name,
+                       failed->message);
+    for (const Export& each : source.exports)
       if (each.state != "success" && each.state != "failed" && each.state != "cancelled")
         return make_step(Step::Kind::wait, "Waiting for {} to send its slots ({} %).", source.name,
                          each.keys > 0 ? each.keys_sent * 10 / each.keys * 10 : 0);
-    }
+  }
   return std::nullopt;
 }
 
 // No slot moves unless all the moves that are left have room.
 NextStep move_slots(const View& view) {
-  if (has_even_slots(view)) return std::nullopt;
   const std::vector<Move> moves = moves_of(view);
+  if (moves.empty() && has_wanted_owners(view)) return std::nullopt;
   if (moves.empty()) return Step{Step::Kind::wait, "Waiting for each shard to have one primary."};
   if (NextStep step = refuse_losses(view, losses_of_moves(view, false))) return step;
   const auto& [source, target, slots] = moves.front();
-  client::Words words = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
-  for (const auto& [first, last] : slots)
-    words.insert(words.end(), {std::to_string(first), std::to_string(last)});
-  words.insert(words.end(), {"NODE", target->self.id});
   Step step = sending(
       fmt::format("Moving {} from {} to {}.", counted(operations::count_slots(slots), "slot"),
                   source->name, target->name),
-      {{source->reach, {std::move(words)}}});
+      {call_for(moves.front())});
   step.squeezed = target;
   return step;
 }

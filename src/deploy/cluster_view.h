@@ -45,27 +45,16 @@ inline bool is_in_wanted_shard(const View& view, const Seen& member) {
   return member.shard >= 0 && member.shard < view.description.shards;
 }
 
-// `slots` must be sorted.
 inline operations::SlotRanges slots_outside(const operations::SlotRanges& slots) {
-  operations::SlotRanges outside;
-  int next = 0;
-  for (const auto& [first, last] : slots) {
-    if (first > next) outside.emplace_back(next, first - 1);
-    next = last + 1;
-  }
-  if (next < kClusterSlots) outside.emplace_back(next, kClusterSlots - 1);
-  return outside;
+  return operations::slots_without({{0, kClusterSlots - 1}}, slots);
 }
 
-// Whether the wanted shards have all slots, and each has its share.
-inline bool has_even_slots(const View& view) {
-  const int share = kClusterSlots / view.description.shards;
+// Whether each wanted shard has slots, and no other has any.
+inline bool has_wanted_owners(const View& view) {
   const std::vector<const Seen*> owners = members_where(view, owns_slots);
   return std::ssize(owners) == view.description.shards &&
-         std::ranges::all_of(owners, [&](const Seen* owner) {
-           const int count = operations::count_slots(owner->self.slots);
-           return is_in_wanted_shard(view, *owner) && count >= share && count <= share + 1;
-         });
+         std::ranges::all_of(owners,
+                             [&](const Seen* owner) { return is_in_wanted_shard(view, *owner); });
 }
 
 // Returns the server that leads the shard or is to lead it, or null if that is not clear. It may be

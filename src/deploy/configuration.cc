@@ -123,6 +123,8 @@ Options proxy_options(const Description& description, const std::string& host,
                                           port + kPlainProxyPortAbove);
     options.push_back({"listen", description.tls ? local : address, url});
     if (description.tls) options.push_back({"tls-listen", address});
+    if (!description.proxy_pin.empty()) options.push_back({"pin", description.proxy_pin});
+    if (description.is_proxy_non_atomic) options.push_back({"non-atomic"});
   }
   if (description.is_cluster || description.has_sentinels)
     options.push_back({"reads", "prefer-replica"});

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "balancer/settings.h"
 #include "base/bytes.h"
 #include "base/time.h"
 
@@ -19,7 +20,7 @@ enum class Platform : std::uint8_t { machines, kubernetes };
 
 // The user with which the programs of a deployment log in to each other.
 inline constexpr Bytes kInternalUser = "banyan";
-inline constexpr int kSentinels = 3;
+inline constexpr int kSentinels = 3, kShardsMax = 100;
 // A proxy with TLS also has a plain port, which is this much higher.
 inline constexpr int kPlainProxyPortAbove = 10'000;
 
@@ -77,6 +78,12 @@ struct Description {
   std::string name = {}, group_name = {};
   bool is_cluster = false, has_quorum = false;
   int shards = 1, copies = 3, proxies = 0;
+  // The shards below this number have received their share of the slots, and get more only from
+  // shards that leave. The platform remembers it; see filled_shards() in slot_moves.h.
+  int filled_shards = kShardsMax;
+  balancer::Settings balance = {};  // with a range of shards, the platform chooses `shards`
+  std::string proxy_pin = {};
+  bool is_proxy_non_atomic = false;
   bool has_sentinels = true;           // false for a cluster and for a single server
   std::int64_t memory = 0;             // bytes of data in each server; 0: derived from its machine
   std::vector<Setting> settings = {};  // with our defaults, sorted by name

@@ -16,7 +16,7 @@
 namespace banyan::deploy {
 namespace {
 
-constexpr int kShardsMax = 100, kCopiesMax = 9, kProxiesMax = 100;
+constexpr int kCopiesMax = 9, kProxiesMax = 100;
 constexpr int kBusAbove = 10'000, kPortMax = 65'535 - kBusAbove - kShardsMax;
 
 // Whether the text consists of letters, digits and the characters in `more`, and begins with a
@@ -63,11 +63,53 @@ void refuse_ambiguous_retention(const Keys& keys, Bytes text) {
 
 bool is_true(const Keys& keys, Bytes key) { return keys.choice(key, {"false", "true"}) == 1; }
 
+// A number, or a range such as 3-6.
+void read_shards(const Keys& keys, Platform platform, Description& out) {
+  std::string text;
+  keys.text("shards", text);
+  Bytes most = text;
+  const Bytes least = take_until(most, '-');
+  if (least.empty() || !text.contains('-')) return keys.number("shards", out.shards, 1, kShardsMax);
+  const std::int64_t low = parse_int(trim(least)).value_or(0),
+                     high = parse_int(trim(most)).value_or(0);
+  if (low < 1 || high < low || high > kShardsMax)
+    return keys.refuse("shards",
+                       fmt::format("'{}' is not a range such as 3-6, up to {}.", text, kShardsMax));
+  if (platform == Platform::machines)
+    keys.refuse("shards", "only the operator can add shards by itself, so give one number here.");
+  out.shards = out.balance.shards_min = static_cast<int>(low);
+  out.balance.shards_max = static_cast<int>(high);
+}
+
+void read_balance(const Keys& keys, Description& out) {
+  balancer::Settings& balance = out.balance;
+  balance.mode = static_cast<balancer::Mode>(
+      keys.choice("balance", {balancer::kModeNames.begin(), balancer::kModeNames.end()}));
+  std::string after = "3min";
+  balance.patience = read_period(keys, "balanceAfter", after);
+  if (!balancer::is_patience(balance.patience / 1ms))
+    keys.refuse("balanceAfter", "the period must be from 4s to 24h.");
+  keys.number("balanceBusy", balance.busy_percent, 0, 100);
+  if (balance.mode != balancer::Mode::off && !out.is_cluster)
+    keys.refuse("balance", "this needs 'mode: cluster'.");
+}
+
+void read_proxy(const Keys& keys, Description& out) {
+  const auto proxy = keys.section("proxy", {"pin", "nonAtomic"});
+  if (!proxy) return;
+  proxy->text("pin", out.proxy_pin);
+  out.is_proxy_non_atomic = is_true(*proxy, "nonAtomic");
+  if (proxy->find("pin") != nullptr && !is_name(out.proxy_pin, "-_"))
+    proxy->refuse("pin", "a tag consists of letters, digits, '-' and '_'.");
+  if (!out.is_cluster || out.proxies == 0)
+    keys.refuse("proxy", "this needs 'mode: cluster' and 'proxies'.");
+}
+
 void read_shape(const Keys& keys, Platform platform, Description& out) {
   out.is_cluster = keys.choice("mode", {"group", "cluster"}) == 1;
   out.has_quorum = keys.choice("durability", {"async", "quorum"}) == 1;
   out.shards = out.is_cluster ? 3 : 1;
-  keys.number("shards", out.shards, 1, kShardsMax);
+  read_shards(keys, platform, out);
   keys.number("copies", out.copies, 1, kCopiesMax);
   keys.number("proxies", out.proxies, 0, kProxiesMax);
   read_name(keys, "groupName", out.group_name);
@@ -323,8 +365,9 @@ void read_for_kubernetes(const Keys& keys, Description& out) {
 }  // namespace
 
 Result<Description> read_description(const Tree& tree, Platform platform) {
-  Keys::Names known = {"mode",  "shards", "copies",  "durability", "memory",   "settings",
-                       "users", "tls",    "proxies", "backup",     "groupName"};
+  Keys::Names known = {"mode",      "shards", "copies",  "durability",   "memory",
+                       "settings",  "users",  "tls",     "proxies",      "backup",
+                       "groupName", "proxy",  "balance", "balanceAfter", "balanceBusy"};
   if (platform == Platform::machines)
     known.insert(known.end(),
                  {"name", "machines", "port", "sentinelPort", "proxyPort", "metricsPort"});
@@ -336,6 +379,8 @@ Result<Description> read_description(const Tree& tree, Platform platform) {
   const Keys keys(tree, known, error);
   Description out;
   read_shape(keys, platform, out);
+  read_balance(keys, out);
+  read_proxy(keys, out);
   read_memory(keys, out);
   if (platform == Platform::machines) {
     keys.required_text("name", out.name);

@@ -99,6 +99,8 @@ std::map<Bytes, std::string> defaults_for(const Description& description, Platfo
     defaults["appendonly"] = "no";
     defaults["save"] = "";
   }
+  if (description.balance.mode != balancer::Mode::off)
+    defaults["cluster-slot-stats-enabled"] = "yes";
   if (description.tls) defaults["tls-auto-reload-interval"] = "60";
   // The servers of several shards share each machine.
   if (description.is_cluster && platform == Platform::machines) defaults["threads"] = "1";

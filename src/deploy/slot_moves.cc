@@ -37,7 +37,7 @@ std::vector<Holder> holders_in(const View& view) {
 }
 
 // Finds the move that comes next, and changes the holders as it will.
-std::optional<Move> make_move(std::vector<Holder>& holders) {
+std::optional<Move> make_move(std::vector<Holder>& holders, int filled) {
   std::ranges::sort(holders, {}, [](const Holder& its) {
     return std::tuple(!its.stays, -count_slots(its.slots), its.primary->shard, its.primary);
   });
@@ -53,8 +53,8 @@ std::optional<Move> make_move(std::vector<Holder>& holders) {
     if (arrivals[i].empty()) continue;
     for (Holder& source : holders) {
       const SlotRanges slots = operations::common_slots(arrivals[i], source.slots);
-      if (slots.empty()) continue;
-      source.slots = operations::common_slots(source.slots, slots_outside(slots));
+      if (slots.empty() || (source.stays && holders[i].primary->shard < filled)) continue;
+      source.slots = operations::slots_without(source.slots, slots);
       holders[i].slots.insert(holders[i].slots.end(), slots.begin(), slots.end());
       holders[i].slots = operations::join_slots(holders[i].slots);
       return Move{source.primary, holders[i].primary, slots};
@@ -117,10 +117,36 @@ Result<> measure_range(Wire& wire, Seen& source, const SlotRanges& slots) {
 
 std::vector<Move> moves_of(const View& view) {
   std::vector<Move> moves;
-  if (!view.description.is_cluster || has_even_slots(view)) return moves;
+  if (!view.description.is_cluster) return moves;
   std::vector<Holder> holders = holders_in(view);
-  while (std::optional<Move> move = make_move(holders)) moves.push_back(*std::move(move));
+  const int filled = filled_shards(view);
+  while (std::optional<Move> move = make_move(holders, filled)) moves.push_back(*std::move(move));
   return moves;
+}
+
+// A shard is known to be empty only if the others have all slots.
+int filled_shards(const View& view) {
+  int filled = std::min(view.description.filled_shards, view.description.shards);
+  if (!view.description.is_cluster) return filled;
+  for (const Holder& holder : holders_in(view))
+    if (holder.slots.empty()) filled = std::min(filled, holder.primary->shard);
+  return filled;
+}
+
+Wire::Call call_for(const Move& move) {
+  client::Words words = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
+  for (const auto& [first, last] : move.slots)
+    words.insert(words.end(), {std::to_string(first), std::to_string(last)});
+  words.insert(words.end(), {"NODE", move.target->self.id});
+  return {move.source->reach, {std::move(words)}};
+}
+
+const Export* recently_failed_export(const Seen& source) {
+  constexpr std::int64_t kRecentS = 5;
+  const auto found = std::ranges::find_if(source.exports, [](const Export& each) {
+    return each.state == "failed" && each.age_s < kRecentS;
+  });
+  return found == source.exports.end() ? nullptr : &*found;
 }
 
 std::int64_t arriving_bytes(const std::vector<Move>& moves, const Seen& target) {

@@ -1,7 +1,10 @@
-// The moves that divide the slots of a cluster evenly, and how many bytes they carry.
+// The moves that give new shards their share of the slots and empty the shards that leave, and how
+// many bytes they carry.
 //
-// Threads   None. measure_slots() waits for the members.
-// Failure   A source that cannot be measured counts with all its data for each of its targets.
+// Invariants   No slot moves between two shards that stay and have been filled, because a person or
+//              the balancer may have put it where it is.
+// Threads      None. measure_slots() waits for the members.
+// Failure      A source that cannot be measured counts with all its data for each of its targets.
 #pragma once
 
 #include "deploy/view.h"
@@ -16,6 +19,12 @@ struct Move {
 
 // Returns the moves in their order. There are none while a slot or a shard has no primary.
 std::vector<Move> moves_of(const View& view);
+// Returns what Description::filled_shards must be from now on. The platform keeps it before it
+// takes a step, and sets it to the number of shards when the servers are as described.
+int filled_shards(const View& view);
+Wire::Call call_for(const Move& move);
+// Returns null unless a move from this server has failed in the last few seconds.
+const Export* recently_failed_export(const Seen& source);
 // Returns the most bytes that these moves may bring to `target`.
 std::int64_t arriving_bytes(const std::vector<Move>& moves, const Seen& target);
 // Fills in the `slot_bytes` of a primary. It changes nothing on that server.

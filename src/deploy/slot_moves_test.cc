@@ -53,5 +53,47 @@ TEST(DeploySlotMoves, go_to_a_server_that_stays_if_the_shard_has_not_been_formed
   }
 }
 
+// Each of the shards has one server, with this number of slots.
+View cluster_with(const std::vector<int>& counts) {
+  View view;
+  view.description.is_cluster = true;
+  view.description.shards = static_cast<int>(counts.size());
+  operations::SlotRanges free = {{0, kClusterSlots - 1}};
+  for (int shard = 0; const int count : counts) {
+    view.members.push_back(empty_server(std::to_string(shard), shard));
+    view.members.back().self.slots = operations::take_slots(free, count);
+    ++shard;
+  }
+  return view;
+}
+
+TEST(DeploySlotMoves, continue_to_fill_a_new_shard_but_leave_an_old_one_small) {
+  View view = cluster_with({5461, 5461, 4096, 1366});
+  EXPECT_TRUE(moves_of(view).empty());
+  view.description.filled_shards = 3;
+  int arriving = 0;
+  for (const Move& move : moves_of(view)) {
+    EXPECT_EQ(move.target->shard, 3);
+    arriving += operations::count_slots(move.slots);
+  }
+  EXPECT_EQ(arriving, 4096 - 1366);
+}
+
+TEST(DeploySlotMoves, take_only_from_a_shard_that_leaves) {
+  View view = cluster_with({8000, 384, 4000, 4000});
+  view.description.shards = 3;
+  int leaving = 0;
+  for (const Move& move : moves_of(view)) {
+    EXPECT_EQ(move.source->shard, 3);
+    leaving += operations::count_slots(move.slots);
+  }
+  EXPECT_EQ(leaving, 4000);
+}
+
+TEST(DeploySlotMoves, do_not_take_a_shard_that_is_down_for_an_empty_one) {
+  EXPECT_EQ(filled_shards(cluster_with({8000, 8384, 0})), 2);
+  EXPECT_EQ(filled_shards(cluster_with({8000, 0, 384})), 3);
+}
+
 }  // namespace
 }  // namespace banyan::deploy

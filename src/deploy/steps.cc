@@ -9,6 +9,7 @@
 #include "deploy/losses.h"
 #include "deploy/memory_limit.h"
 #include "deploy/settings.h"
+#include "deploy/slot_moves.h"
 
 namespace banyan::deploy {
 namespace {
@@ -241,7 +242,7 @@ Outlook outlook_of(const View& view) {
                       return member.facts.keys > 0 || mode_of(view).has_joined(view, member) ||
                              !member.is_wanted || !member.facts.watched.empty();
                     }) == nullptr;
-  if (is_cluster && !has_even_slots(view))
+  if (is_cluster && (!has_wanted_owners(view) || !moves_of(view).empty()))
     outlook.changes.push_back(
         fmt::format("Divide the slots evenly among {} shards.", view.description.shards));
   for (const Seen* member : members_where(view, &Seen::is_up)) {

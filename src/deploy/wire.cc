@@ -62,6 +62,15 @@ Result<> Wire::order(const std::vector<Call>& calls) {
   return {};
 }
 
+Instant Wire::now() {
+  Instant time;
+  await_([&](Task done) {
+    time = loop_.now();
+    done();
+  });
+  return time;
+}
+
 void Wire::pause(Duration length) {
   await_([&](Task done) { loop_.call_after(length, std::move(done)); });
 }

@@ -33,6 +33,7 @@ class Wire {
   // Makes the calls one after the other, and stops at the first error.
   Result<> order(const std::vector<Call>& calls);
   void pause(Duration length);
+  Instant now();
 
  private:
   std::vector<Replies> call_with(const std::string& password, const std::vector<Call>& calls);

@@ -156,12 +156,16 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"keyspace_hits", facts.hits},
                  {"keyspace_misses", facts.misses},
                  {"evicted_keys", facts.evictions},
+                 {"worker_threads", facts.workers},
                  {"slave_priority", facts.priority},
                  {facts.is_replica ? "slave_repl_offset" : "master_repl_offset", facts.offset}};
   for (const auto& each : numbers)
     if (each.name == name) each.field = number_of(value);
   if (name == "used_cpu_sys" || name == "used_cpu_user")
     facts.cpu_ms += static_cast<std::int64_t>(parse_double(value).value_or(0) * 1000);
+  if (name == "total_net_input_bytes" || name == "total_net_output_bytes")
+    facts.net_bytes += number_of(value);
+  if (name == "server_time_usec") facts.clock_ms = number_of(value) / 1000;
   if (name == "config_file") facts.config_file = value;
   if (name == "run_id") facts.run_id = value;
   if (name == "redis_version" && facts.version.empty()) facts.version = fmt::format("{}", value);

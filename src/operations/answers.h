@@ -86,7 +86,10 @@ struct Facts {
   std::int64_t requests = 0;  // per second
   std::int64_t clients = 0, clients_max = 0, keys = 0, uptime_s = 0, channels = 0;
   std::map<std::int64_t, std::int64_t> keys_by_database = {};
+  std::int64_t workers = 0;  // threads; 0: it does not report them
+  UnixMs clock_ms = 0;
   // Since the server started.
+  std::int64_t net_bytes = 0;  // to and from its clients
   std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0, errors = 0;
   std::int64_t tool_commands = -1;  // their share in `commands`; -1: the server does not report it
   // Why the server refuses reads or writes. Empty if it serves them, or does not report this.

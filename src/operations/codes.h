@@ -82,6 +82,9 @@ enum class Code : std::uint8_t {
   voter_not_durable,
   site_not_durable,
   users_unseen,
+  slot_too_heavy,
+  skew_remains,
+  shards_needed,
   dashboard,
 };
 

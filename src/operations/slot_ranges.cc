@@ -48,6 +48,17 @@ SlotRanges common_slots(const SlotRanges& a, const SlotRanges& b) {
   return join_slots(std::move(both));
 }
 
+SlotRanges slots_without(const SlotRanges& slots, const SlotRanges& removed) {
+  SlotRanges others;
+  int next = 0;
+  for (const auto& [first, last] : join_slots(removed)) {
+    if (first > next) others.emplace_back(next, first - 1);
+    next = last + 1;
+  }
+  others.emplace_back(next, INT32_MAX - 1);
+  return common_slots(slots, others);
+}
+
 bool has_slot(const SlotRanges& slots, int slot) {
   return std::ranges::any_of(
       slots, [slot](const auto& range) { return range.first <= slot && slot <= range.second; });

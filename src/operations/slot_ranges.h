@@ -23,6 +23,7 @@ using SlotRanges = std::vector<std::pair<int, int>>;
 Result<SlotRanges> read_slots(Bytes text);  // "0-99, 200"
 SlotRanges join_slots(SlotRanges ranges);   // merges adjacent ranges
 SlotRanges common_slots(const SlotRanges& a, const SlotRanges& b);
+SlotRanges slots_without(const SlotRanges& slots, const SlotRanges& removed);
 bool has_slot(const SlotRanges& slots, int slot);
 int count_slots(const SlotRanges& slots);
 // Removes the first `count` slots from `slots` and returns them.

@@ -1,6 +1,7 @@
 // The slots of a cluster, or of groups behind proxies: their owners, their load, and moving them.
 import { useContext, useRef, useState } from "preact/hooks";
 import { get, post } from "./api";
+import { Balancer } from "./balancer";
 import { Action, Session, amount } from "./operation";
 import { Empty, Loading, Panel, Share } from "./parts";
 import { usePoll } from "./poll";
@@ -346,6 +347,7 @@ export function Slots({ store }: { store: Store }) {
           </Empty>
         )}
       </section>
+      {!hasMap(store) && <Balancer />}
       {load && measures.length > 0 && <Rankings store={store} load={load} choose={choose} />}
     </>
   );

@@ -5,32 +5,15 @@
 #include <algorithm>
 #include <optional>
 
+#include "balancer/slot_counters.h"
 #include "programs/dashboard/api.h"
+#include "programs/dashboard/balancing.h"
 
 namespace banyan::dashboard {
 namespace {
 
 using Type = Field::Type;
 using resp::Value;
-
-// A server serves no other client during one of these calls, so each call covers few slots.
-constexpr int kSlotsPerCall = 1024;
-
-std::vector<Order> questions_for(const Survey& survey) {
-  std::vector<Order> orders;
-  for (const auto& [number, group] : survey.groups())
-    for (int first = 0; first < 16384; first += kSlotsPerCall) {
-      const int last = first + kSlotsPerCall - 1;
-      const bool has_some = std::ranges::any_of(group.slots, [&](const auto& range) {
-        return range.first <= last && range.second >= first;
-      });
-      if (has_some && !group.primary.empty() && survey.nodes().at(group.primary).is_up())
-        orders.push_back(
-            {group.primary,
-             {"CLUSTER", "SLOT-STATS", "SLOTSRANGE", std::to_string(first), std::to_string(last)}});
-    }
-  return orders;
-}
 
 // If the servers report no slot statistics, the answer has the numbers of keys from the last count.
 void write_counted(const Call& call, const std::string& why) {
@@ -73,7 +56,7 @@ void show_load(const Call& call) {
   if (call.context.board.survey().kind() != Survey::Kind::cluster)
     return write_counted(call, "only cluster nodes report statistics for slots");
   call.context.caller.call_each(
-      questions_for(call.context.board.survey()), true,
+      balancer::slot_stats_questions(call.context.board.survey()), true,
       [call](const std::vector<Value>& replies) { write_load(replies, call); });
 }
 
@@ -167,7 +150,7 @@ void offer_balance(const Call& call, const Result<SlotCosts>& costs) {
 void ask_costs(const Call& call, const SlotMeasure& measure,
                std::function<void(Result<SlotCosts>)> next) {
   call.context.caller.call_each(
-      questions_for(call.context.board.survey()), true,
+      balancer::slot_stats_questions(call.context.board.survey()), true,
       [&measure, next = std::move(next)](const std::vector<Value>& replies) {
         next(read_costs(replies, measure));
       });
@@ -221,6 +204,11 @@ void balance_slots(const Call& call) {
   });
 }
 
+void show_balancer(const Call& call) {
+  const balancer::Report report = stored_report(call.context.store);
+  call.reply_document(json::write([&](json::Writer& out) { write_report(out, report); }));
+}
+
 constexpr Route kSlotRoutes[] = {
     {"GET",
      "/api/slots",
@@ -234,6 +222,12 @@ constexpr Route kSlotRoutes[] = {
      "Returns the slot map that proxies use for sharded groups without cluster mode.",
      {},
      show_map},
+    {"GET",
+     "/api/slots/balancer",
+     Role::look,
+     "Returns what the balancer is doing, and its last decisions.",
+     {},
+     show_balancer},
     {"POST", "/api/slots/move", Role::operate, "Moves slots with their keys to another group.",
      kMove, move_slots, Answerer::leader},
     {"POST", "/api/slots/balance", Role::operate,

@@ -310,7 +310,8 @@ options::Program declare_dashboard(Variables& into) {
           "option without the leading dashes.",
       .table = {server_options(into), page_options(into), tls_options(into),
                 store_options(into.config), backup_options(into.config.programs),
-                deploy_options(into.config.programs), monitoring_options(into.config.monitoring),
+                deploy_options(into.config.programs), balance_options(into.config.balance),
+                monitoring_options(into.config.monitoring),
                 options::general_options(into.config.request)},
       .examples = {"banyan-dashboard redis+cluster://10.0.0.1,10.0.0.2",
                    "banyan-dashboard redis+sentinel://10.0.0.1,10.0.0.2/mymaster"}};
@@ -334,6 +335,7 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
   TRY_DO(check_access(config));
   TRY_DO(choose_store(config));
   TRY_DO(check_program_options(config.programs));
+  TRY_DO(check_balance_options(config.balance, config.servers.slots));
   if (config.servers.login.is_encrypted)
     hand_over_tls(config.programs, config.tls, config.checks_tls_names);
   TRY_DO(complete(config.monitoring, config.store, naming_port(config)));

@@ -12,6 +12,7 @@
 #include "client/router.h"
 #include "options/table.h"
 #include "programs/dashboard/accounts.h"
+#include "programs/dashboard/balance_options.h"
 #include "programs/dashboard/monitoring_options.h"
 #include "programs/dashboard/program_options.h"
 #include "programs/dashboard/store/store_place.h"
@@ -29,6 +30,7 @@ struct CommandLine {
   std::vector<std::string> proxies = {};
   ProgramOptions programs = {};
   MonitoringOptions monitoring = {};
+  BalanceOptions balance = {};
   std::string import_file = {};     // see imports.h
   client::Deployment servers = {};  // with one origin
   // The client certificate is that of the page, unless another one was named.

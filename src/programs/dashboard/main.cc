@@ -13,6 +13,7 @@
 #include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
+#include "programs/dashboard/balancing.h"
 #include "programs/dashboard/certificates.h"
 #include "programs/dashboard/command_line.h"
 #include "programs/dashboard/core/poller.h"
@@ -127,8 +128,11 @@ Result<int> serve(CommandLine config) {
   store->on_change = [&] { context.keeper.refresh(); };
   TRY(const PageListeners listeners, listen_for_browsers(loop, config, pages));
   if (store->leads()) context.keeper.refresh();  // a file store is already loaded
-  const Poller poller(loop, config.servers, context.board,
-                      [&](const std::string& events) { context.on_refresh(events); });
+  Balancing balancing(context, config.balance, config.programs.description);
+  const Poller poller(loop, config.servers, context.board, [&](const std::string& events) {
+    context.on_refresh(events);
+    balancing.look();
+  });
   handle_signals(env, config);
   report_readiness(listeners);
   return env.run();

@@ -10,6 +10,7 @@
 #include "deploy/differences.h"
 #include "deploy/health.h"
 #include "deploy/losses.h"
+#include "deploy/slot_moves.h"
 #include "deploy/steps.h"
 #include "operations/platform.h"
 #include "os/process.h"
@@ -146,6 +147,8 @@ class Rollout {
     View view = observe(wire_, description, sources_.hashes, place_members(description));
     find_leavers(wire_, view, sources_.recorded_sentinel_port());
     view.description.allows_eviction = allows_eviction_;
+    view.description.filled_shards = filled_shards_;
+    filled_shards_ = filled_shards(view);
     for (Seen& member : view.members) {
       member.is_outdated = member.is_up() && outdated_.contains(member.facts.run_id);
       member.paths = layout_of(view, member.host).paths_of(description, member);
@@ -375,6 +378,8 @@ class Rollout {
         say(fmt::format("  or to the proxy at {}",
                         operations::address_text(service.host, service.instance)));
     say(fmt::format("The password of the user default is in {}/default.", sources_.folder));
+    if (description.balance.mode != balancer::Mode::off)
+      say("The key 'balance' takes effect in a dashboard that has this file as its --description.");
     if (!description.is_cluster)
       say("Clients must give the same login to the Sentinels, as with sentinel_kwargs in "
           "redis-py.");
@@ -385,6 +390,7 @@ class Rollout {
   const CommandLine& told_;
   Wire wire_;
   bool allows_eviction_ = told_.allows_eviction;
+  int filled_shards_ = sources_.description.filled_shards;
   bool may_remove_ = false;  // the user has agreed to a plan that removes members
   Evictions evictions_;
   operations::SlotRanges given_up_;

@@ -3,25 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/number.h"
 #include "base/password_file.h"
 #include "base/take_until.h"
 #include "base/text_file.h"
 #include "deploy/members.h"
-#include "deploy/reading.h"
-#include "deploy/yaml/yaml.h"
+#include "deploy/yaml/description_file.h"
 #include "net/socket.h"
 
 namespace banyan::deploy {
 namespace {
-
-Result<Description> read_description_file(Files& files, const std::string& path) {
-  TRY(const std::string bytes, read_whole_file(files, path));
-  TRY_IN(const Tree tree, read_yaml(bytes), path);
-  TRY_IN(Description description, read_description(tree, Platform::machines), path);
-  return description;
-}
 
 std::vector<std::string> fixed_keys_of(const Description& description) {
   return {fmt::format("mode: {}\n", description.is_cluster ? "cluster" : "group"),
@@ -101,6 +94,10 @@ std::string placement_lines_of(const Description& description) {
 
 Result<> read_placement(Sources& sources) {
   Description& description = sources.description;
+  const auto is_of_shard = [](const auto& line) { return Bytes(line).starts_with("shard:"); };
+  if (const auto shards =
+          std::ranges::count_if(std::views::split(sources.record, '\n'), is_of_shard))
+    description.filled_shards = static_cast<int>(shards);
   if (!sources.record.contains("\n" + zones_line_of(description))) return {};
   for (Bytes rest = sources.record; !rest.empty();) {
     Bytes line = take_until(rest, '\n');

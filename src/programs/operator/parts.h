@@ -64,6 +64,9 @@ Result<NextStep> bring_first_data(Scene& scene);  // for settled members
 // backup_destination.cc: the place of the backups that the status is about.
 Result<NextStep> keep_backup_destination(Scene& scene);
 
+// balancing.cc: the key `balance`. Returns the number of shards, if that is to change.
+std::optional<int> keep_balance(Scene& scene, bool is_occupied);
+
 // requests.cc: the key `requests`.
 Result<NextStep> switch_over(Scene& scene);  // for settled members
 Result<NextStep> request_backup(Scene& scene);

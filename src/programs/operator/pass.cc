@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "deploy/slot_moves.h"
 #include "programs/operator/held_changes.h"
 #include "programs/operator/parts.h"
 #include "programs/operator/pod_size.h"
@@ -144,9 +145,14 @@ class Pass {
   }
 
   Result<NextStep> keep_pods(Scene& scene, const Goal& goal) {
+    Record& record = secrets_.record();
+    record.filled_shards = deploy::filled_shards(scene.view);
+    TRY_DO(secrets_.keep_record());
     TRY(NextStep step, keep_workloads(scene));
     if (scene.are_servers_settled) {
-      TRY_DO(secrets_.accept(scene.resource.spec));
+      record.accepted = fragment_of(scene.resource.spec).text();
+      record.filled_shards = record.shards;
+      TRY_DO(secrets_.keep_record());
       TRY_DO(note_costly_keys(scene));
     }
     if (step) return step;
@@ -169,6 +175,7 @@ class Pass {
         find_habitat(tools_.api, owner_, inventory_, obstacles, record.demands));
     record.demands = habitat.demands;
     const int servers = count_members(inventory_, owner_.name_for("server"));
+    if (record.shards == 0) record.shards = count_shards(goal.resource, inventory_);
     const Result<> has_credentials = secrets_.begin(goal, servers);
     if (!has_credentials) add_error(has_credentials.error());
     Resource resource = record.in_effect(goal, servers);
@@ -186,7 +193,11 @@ class Pass {
       add_outcome(outcome);
     if (!scene.description.is_hibernating) add_outcome(request_backup(scene));
     if (steps_.empty()) add_step(try_service(scene));
-    return {};
+    const std::optional<int> shards = keep_balance(scene, !steps_.empty());
+    if (!shards) return {};
+    record.shards = *shards;
+    add_step(make_step(Step::Kind::send, "Changing the number of shards to {}.", *shards));
+    return secrets_.keep_record();
   }
 
   const Tools& tools_;

@@ -1,7 +1,7 @@
 // One pass of the operator over one resource: it reads the objects and asks the members, lets each
 // of its parts (parts.h) take one step, and writes the status.
 //
-// Invariants   A pass knows nothing of earlier ones, so the operator may be killed at any time. A
+// Invariants   A pass needs nothing of earlier ones, so the operator may be killed at any time. A
 //              pass over a resource that is as described writes nothing. While the spec or one of
 //              its Secrets is wrong, the last valid spec stays in effect.
 // Threads      The caller's, which waits for the API server and the members.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/number.h"
 #include "base/password_file.h"
 #include "deploy/settings.h"
 
@@ -24,6 +25,10 @@ Record Record::read(Texts texts) {
                 .authorities = texts["authorities"],
                 .tls_secret = texts["tls-secret"],
                 .restart = texts["restart"]};
+  for (const auto& [key, count] :
+       {std::pair("shards", &record.shards), {"filled-shards", &record.filled_shards}})
+    *count = static_cast<int>(
+        std::clamp<std::int64_t>(parse_int(texts[key]).value_or(*count), 0, deploy::kShardsMax));
   for (std::size_t i = 0; i < std::size(kSentinelWords); ++i)
     if (texts["sentinels"] == kSentinelWords[i]) record.sentinels = static_cast<Sentinels>(i);
   return record;
@@ -38,6 +43,8 @@ Texts Record::texts() const {
           {"authorities", authorities},
           {"tls-secret", tls_secret},
           {"restart", restart},
+          {"shards", std::to_string(shards)},
+          {"filled-shards", std::to_string(filled_shards)},
           {"sentinels", std::string(kSentinelWords[static_cast<std::size_t>(sentinels)])}};
 }
 
@@ -51,6 +58,7 @@ void Record::begin(const Goal& goal, int servers) {
   if (wanted.tls && (tls_secret.empty() || authorities == goal.authority))
     tls_secret = wanted.tls->secret;
   if (!wanted.requests.restart.empty()) restart = wanted.requests.restart;
+  shards = std::clamp(shards, wanted.shards, std::max(wanted.shards, wanted.balance.shards_max));
   if (wanted.is_cluster) return;
   if (servers > 1 || sentinels == Sentinels::unknown)
     sentinels = servers > 1 || wanted.has_sentinels ? Sentinels::present : Sentinels::none;
@@ -70,6 +78,8 @@ Resource Record::in_effect(const Goal& goal, int servers) const {
   deploy::Description& description = resource.description;
   resource.start_only = goal.password + goal.authority + restart;
   if (description.tls) description.tls->secret = tls_secret;
+  description.shards = shards;
+  description.filled_shards = filled_shards;
   if (description.is_cluster) return resource;
   description.has_sentinels = sentinels != Sentinels::none;
   // Without a lease, a server that has lost its files would take writes beside the primary.

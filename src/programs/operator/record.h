@@ -34,6 +34,8 @@ struct Record {
   std::string tls_secret = {};  // pods get a new one only after all of them trust its authority
   std::string restart = {};     // the last request
   Sentinels sentinels = Sentinels::unknown;
+  int shards = 0;  // the number in effect, within the range of the spec; 0: not recorded
+  int filled_shards = deploy::kShardsMax;  // see deploy/description.h
 
   static Record read(Texts texts);
   Texts texts() const;

@@ -174,8 +174,7 @@ Result<> Secrets::begin(const Goal& goal, int servers) {
   return {};
 }
 
-Result<> Secrets::accept(const Object& spec) {
-  record_.accepted = fragment_of(spec).text();
+Result<> Secrets::keep_record() {
   TRY_DO(keep_own(record_secret_, owner_.name_for("operator"), record_.texts()));
   return {};
 }

@@ -34,7 +34,7 @@ class Secrets {
   Result<> begin(const Goal& goal, int servers);
   const deploy::HashesByUser& hashes() const { return hashes_; }
 
-  Result<> accept(const Object& spec);  // see held_changes.h
+  Result<> keep_record();  // after a change of record()
   // Returns whether the record has changed.
   Result<bool> advance(const Goal& goal);
 

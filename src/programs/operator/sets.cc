@@ -75,6 +75,12 @@ int count_members(const Inventory& inventory, const std::string& set) {
   return count;
 }
 
+int count_shards(const Resource& resource, const Inventory& inventory) {
+  std::set<int> shards = shards_in(resource, inventory, kStatefulSet);
+  shards.merge(shards_in(resource, inventory, kClaim));
+  return shards.empty() ? 0 : *shards.rbegin() + 1;
+}
+
 std::vector<Set> find_sets(const Resource& resource, const Inventory& inventory) {
   const deploy::Description& description = resource.description;
   std::set<int> shards;

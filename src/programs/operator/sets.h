@@ -20,6 +20,8 @@ std::string lone_volume_warning(Bytes member);
 // The number of members that the set of this name has.
 int count_members(const Inventory& inventory, const std::string& set);
 // The wanted sets, and the shards that are leaving. The Sentinels come last.
+// Returns the number of shards that the StatefulSets and the claims show.
+int count_shards(const Resource& resource, const Inventory& inventory);
 std::vector<Set> find_sets(const Resource& resource, const Inventory& inventory);
 // Returns a shard of which only claims are left, if the cluster misses the owner of some slots.
 // Such claims are otherwise ignored, because they may be those of an earlier cluster.

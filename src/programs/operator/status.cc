@@ -135,6 +135,12 @@ Result<> add_events(const Api& api, const Object& resource, const Report& report
         at(condition_in(resource, condition.type), "status").text == "True")
       TRY_DO(add_event(api, resource, true, fmt::format("Not{}", condition.type), condition.message,
                        now));
+  const std::vector<balancer::Decision> listed =
+      balancer::read_report(at(resource, "status.balance")).decisions;
+  for (const balancer::Decision& each : report.balance.value_or(balancer::Report()).decisions)
+    if (each.state != balancer::Decision::State::proposed && !std::ranges::contains(listed, each))
+      TRY_DO(add_event(api, resource, each.state == balancer::Decision::State::stopped, "Balance",
+                       each.action + " " + (each.effect.empty() ? each.reason : each.effect), now));
   return {};
 }
 
@@ -154,7 +160,10 @@ Report::Report(const Object& resource)
       has_pod_monitor(at(resource, "status.podMonitor").integer != 0),
       backup_destination(at(resource, "status.backupDestination").text),
       switchover(at(resource, "status.requests.switchover").text),
-      backup(at(resource, "status.requests.backup").text) {}
+      backup(at(resource, "status.requests.backup").text) {
+  if (const Object& stored = at(resource, "status.balance"); !stored.is_null())
+    balance = balancer::read_report(stored);
+}
 
 void Report::observe(const deploy::View& view, bool awaits_restore, UnixMs now) {
   has_backups = view.description.backup.has_value();
@@ -164,6 +173,8 @@ void Report::observe(const deploy::View& view, bool awaits_restore, UnixMs now) 
   if (awaits_restore)
     companions.findings = {{operations::Level::bad, operations::Code::not_restored, "",
                             "The backup has not been restored yet."}};
+  if (balance) companions.findings.append_range(balance->findings);
+  shards = view.description.shards;
   verdict = operations::judge(deploy::survey_of(view), companions);
   std::vector<Bytes> names;
   std::set<Bytes> versions;
@@ -207,7 +218,12 @@ Result<bool> publish(const Api& api, const Owner& owner, const Report& report, U
        {"message", report.text},
        {"primary", report.primaries},
        {"version", report.version},
+       {"shards", report.shards},
        {"copies", report.copies},
+       {"balance",
+        [&](json::Writer& out) {
+          report.balance ? write_report(out, *report.balance) : out.value(nullptr);
+        }},
        {"selector", fmt::format("{}={},{}=server", kResourceLabel, owner.name(), kPartLabel)},
        {"lastBackup", time_of_last_backup(resource, report)},
        {"backupDestination", report.backup_destination},

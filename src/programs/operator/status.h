@@ -5,6 +5,7 @@
 // Failure      The errors of the API server.
 #pragma once
 
+#include "balancer/report.h"
 #include "deploy/health.h"
 #include "deploy/step.h"
 #include "programs/operator/owner.h"
@@ -28,6 +29,7 @@ struct Report {
   std::optional<operations::Verdict> verdict;  // none: the members were not asked
   bool has_backups = false, has_new_destination = false;
   std::string primaries, version;
+  int shards = 0;
   int copies = 0;                     // servers that are up, in the shard that has the fewest
   std::optional<UnixMs> last_backup;  // when the last verified one was begun
 
@@ -35,6 +37,7 @@ struct Report {
   bool is_following, has_pod_monitor;
   std::string backup_destination;  // the one that the servers' reports are about
   std::string switchover, backup;  // the requests that were carried out
+  std::optional<balancer::Report> balance;
 };
 
 // Returns whether the text of the report is a new one.

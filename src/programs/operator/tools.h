@@ -3,6 +3,7 @@
 // Threads   Those of the pass.
 #pragma once
 
+#include "balancer/balancer.h"
 #include "base/env.h"
 #include "deploy/wire.h"
 #include "programs/operator/inventory.h"
@@ -18,6 +19,8 @@ struct Tools {
   Log log;
   // Makes the wire trust the certificate authorities in this PEM text.
   std::function<Result<>(const std::string& authorities)> trust;
+  // The only memory of earlier passes. Without it, the load has to be watched anew.
+  mutable std::optional<balancer::Balancer> balancer = {};
 };
 
 }  // namespace banyan::kubernetes

@@ -221,7 +221,7 @@ Board::Summary Board::summarize(UnixMs now) {
 
 std::string Board::refresh(UnixMs now) {
   survey_.conclude(now);
-  verdict_ = judge(survey_, {.proxies = proxies_});
+  verdict_ = judge(survey_, {.proxies = proxies_, .findings = balance_findings_});
   latencies_.forget_silent(survey_);
   figures_.look(survey_, latencies_);
   history_.look(survey_, figures_, now);

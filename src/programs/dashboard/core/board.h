@@ -34,6 +34,7 @@ class Board {
   // What the other parts of the dashboard report. The next refresh() shows it.
   void set_proxies(std::vector<ProxyView> proxies) { proxies_ = std::move(proxies); }
   void set_alert_receivers(json::Fragment receivers) { alert_receivers_ = std::move(receivers); }
+  void set_balance_findings(std::vector<Finding> all) { balance_findings_ = std::move(all); }
   // Sets a problem of the dashboard itself, which does not affect the headline. An empty text
   // clears it.
   void set_own_problem(const std::string& topic, std::string text);
@@ -69,6 +70,7 @@ class Board {
   Figures figures_;
   History history_;
   std::vector<ProxyView> proxies_;
+  std::vector<Finding> balance_findings_;
   json::Fragment alert_receivers_{[](json::Writer& out) { out.array({}); }};
   std::map<std::string, std::string> own_problems_;  // by topic
   Verdict verdict_ = {.is_searching = true};

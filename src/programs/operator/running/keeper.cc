@@ -80,7 +80,10 @@ void Keeper::run_passes() {
                     [this](const std::string& authorities) { return trust(authorities); }};
   for (;;) {
     std::this_thread::sleep_for(kBetweenPasses);
-    if (!office_.leads()) continue;
+    if (!office_.leads()) {
+      tools.balancer.reset();
+      continue;
+    }
     const std::optional<Outcome> outcome = run_pass(tools, name_);
     if (!outcome) break;
     ++office_.passes;
