@@ -98,6 +98,25 @@ def test_shrinking_measures_the_slots_that_move(nodes: Nodes):
         assert count_keys(shop) == before - 1
 
 
+def test_slots_stay_where_they_were_put_unless_a_shard_joins_or_leaves(nodes: Nodes):
+    def counts():
+        ranges = shop.call(shop.servers()[0], "CLUSTER", "SLOTS")
+        return [sum(last - first + 1 for first, last, owner, *_ in ranges
+                    if owner[1] == shop.port + shard) for shard in range(4)]
+
+    with Shop(nodes, mode="cluster", copies=1, balance="load") as shop:
+        assert "--description" in shop.roll_out()
+        source, target, _ = primaries(shop)
+        assert shop.call(source, "CONFIG", "GET", "cluster-slot-stats-enabled")[1] == b"yes"
+        shop.call(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 3999,
+                  "NODE", shop.call(target, "CLUSTER", "MYID"))
+        wait_until(lambda: counts() == [1462, 9461, 5461, 0], "the slots have moved", 30)
+        assert "Moving" not in shop.roll_out(users={"reports": "~* +@read"})
+        shop.roll_out(shards=4)
+        wait_until(lambda: counts() == [1462, 5365, 5461, 4096], lambda: str(counts()), 30)
+        assert "only the operator" in shop.edit(shards="3-6").run("apply", code=1)
+
+
 def test_other_copies_only_add_or_only_remove_servers(nodes: Nodes):
     with Shop(nodes, mode="cluster", copies=2, machines=HOSTS[:4]) as shop:
         shop.roll_out()

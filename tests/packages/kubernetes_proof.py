@@ -139,6 +139,28 @@ def check_rest(banyan: Banyan):
 
 
 @proof(limit_s=900)
+def test_the_balancer_grows_a_cluster_to_four_shards_and_back(nodes: Nodes):
+    def has_servers(count):
+        return len(shop.pods("server")) == count and shop.condition("Ready")["status"] == "True"
+
+    with started(nodes) as kubernetes:
+        install_operator(kubernetes, PACKAGES)
+        shop = Banyan(kubernetes, "shop").create(
+            mode="cluster", shards="3-4", copies=1, proxies=1, memory="64Mi", balance="load",
+            balanceAfter="4s", balanceBusy=100).wait_ready()
+        ballast = [f"ballast:{number}" for number in range(2600)]
+        with shop.writer() as writer, shop.connect(shop.address(), shop.password()) as client:
+            for key in ballast:
+                client.call("SET", key, "x" * 50_000)
+            shop.wait(lambda: has_servers(4), "a shard is added")
+            assert client.call("UNLINK", *ballast) == len(ballast)
+            shop.wait(lambda: has_servers(3), "the shard is removed")
+        assert writer.errors == [] and writer.lost() == []
+        events = kubernetes.kubectl("get events --field-selector reason=Balance")
+        assert "Change from 3 to 4 shards. The 4 shards use" in events, events
+
+
+@proof(limit_s=900)
 def test_clients_of_a_cluster_notice_no_operation(nodes: Nodes):
     with started(nodes) as kubernetes:
         commands, resource = fenced("kubernetes.md", "Installing")

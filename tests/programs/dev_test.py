@@ -114,6 +114,16 @@ def test_the_demo_of_a_restore_undoes_the_accident(nodes: Nodes):
     assert code == 0 and re.search(r"[1-9]\d* of \d+ keys are back", output), output
 
 
+def test_the_demo_of_the_balancer_ends_even(nodes: Nodes):
+    if not server_path().with_name("banyan-dashboard").exists():
+        raise Skip("banyan-dashboard is not built")
+    code, output = dev(nodes, "demo", "balance", "--server", server_path())
+    assert code == 0 and "had 0 errors, and 0 keys lost a write" in output, output
+
+
+test_the_demo_of_the_balancer_ends_even.limit_s = 240
+
+
 def test_the_demo_of_two_sites_counts_every_hit(nodes: Nodes):
     if not server_path().exists():
         raise Skip("banyan-server is not built")

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from . import builds, cluster_demos, demos, kubernetes_demo, packages, penetration, proxy_demo
-from . import restore_demo, sites
+from . import balance_demo, restore_demo, sites
 from .cluster import Cluster
 from .common import DevError
 from .group import Group
@@ -17,11 +17,12 @@ from lib.ports import free_ports
 
 
 def demo_command(words: list[str]) -> int:
+    of_cluster = cluster_demos.DEMOS | balance_demo.DEMOS
     known: dict[str, dict[str, Callable]] = {
         "of a primary with replicas and Sentinels": demos.DEMOS | proxy_demo.DEMOS,
         "of one server": penetration.DEMOS | restore_demo.DEMOS,
         "of two sites": sites.DEMOS,
-        "of a cluster (--cluster)": cluster_demos.DEMOS}
+        "of a cluster (--cluster)": of_cluster}
     options = argparse.ArgumentParser(prog="./dev demo", description=__doc__)
     options.add_argument("name", help="; ".join(
         f"{kind}: " + ", ".join(f"{name} ({str(demo.__doc__).split('.')[0]})"
@@ -36,12 +37,13 @@ def demo_command(words: list[str]) -> int:
         return kubernetes_demo.run_demo(chosen.server)
     without_cluster = demos.DEMOS | proxy_demo.DEMOS | known["of one server"] | sites.DEMOS
     is_cluster = chosen.cluster or chosen.name not in without_cluster
-    kinds: dict[str, Callable] = cluster_demos.DEMOS if is_cluster else without_cluster
+    kinds: dict[str, Callable] = of_cluster if is_cluster else without_cluster
     if chosen.name not in kinds:
         raise DevError(f"there is no demo {chosen.name}; there are {', '.join(kinds)}")
     if not chosen.server:
         packages.install("run", *(["vip"] if chosen.name == "proxy" and os.geteuid() == 0 else []))
-        builds.build("release", ["banyan-server", *["banyan-backup"] * (chosen.name == "restore")])
+        more = {"restore": ["banyan-backup"], "balance": ["banyan-dashboard"]}
+        builds.build("release", ["banyan-server", *more.get(chosen.name, [])])
     folder = VAR / "demo"
     shutil.rmtree(folder, ignore_errors=True)
     group: Cluster | Group = Cluster(folder) if is_cluster else Group(folder)
