@@ -28,6 +28,8 @@ inline constexpr Equivalent kEquivalents[] = {
     {"acl|getrole", "acl|getuser"},
     {"acl|roles", "acl|users"},
     {"acl|setrole", "acl|setuser"},
+    {"bllen", "llen"},
+    {"bzcard", "zcard"},
     {"blmovem", "blmove"},
     {"himport|set", "hset"},
     {"lmovem", "lmove"},

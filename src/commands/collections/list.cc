@@ -29,6 +29,16 @@ constexpr KeySpec kKeysAndTimeout = {
     .flags = kTakes, .begin = KeySpec::Begin::index, .index = 1, .last = -2};
 
 constexpr CommandSpec kTable[] = {
+    {.name = "bllen",
+     .summary = "Works like LLEN, but blocks until the list has an element.",
+     .complexity = "O(1)",
+     .since = "8.10.0",
+     .group = Group::list,
+     .arity = exactly(3),
+     .flags = Flag::readonly | Flag::blocking,
+     .keys = {key_at(1, KeyFlag::ro)},
+     .syntax = "key timeout:double",
+     .run = bllen},
     {.name = "blmove",
      .summary = "Works like LMOVE, but blocks until an element is available.",
      .complexity = "O(1)",

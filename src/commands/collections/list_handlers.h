@@ -42,6 +42,7 @@ Result<> lmovem(Call& call);
 // list_block.cc
 Result<> blmove(Call& call);
 Result<> blmpop(Call& call);
+Result<> bllen(Call& call);
 Result<> blpop(Call& call);
 Result<> brpop(Call& call);
 Result<> brpoplpush(Call& call);

@@ -20,6 +20,14 @@ Result<> llen(Call& call) {
   return {};
 }
 
+Result<> bllen(Call& call) {
+  TRY(const UnixMs deadline, call.timeout_arg(2));
+  TRY(const Entry* entry, call.db.find(call.key(), Type::list));
+  if (entry == nullptr) return call.wait_for_keys(deadline, TimeoutReply::null_array);
+  call.reply.integer(static_cast<std::int64_t>(ListView(entry->body()).size()));
+  return {};
+}
+
 Result<> lindex(Call& call) {
   TRY(const Entry* entry, call.db.find(call.key(), Type::list));
   if (entry == nullptr) {  // before the index is looked at

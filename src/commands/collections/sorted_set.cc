@@ -117,6 +117,16 @@ constexpr CommandSpec reads_range(const RangeForm& range, std::string_view repla
 }
 
 constexpr CommandSpec kTable[] = {
+    {.name = "bzcard",
+     .summary = "Works like ZCARD, but blocks until the sorted set has a member.",
+     .complexity = "O(1)",
+     .since = "8.10.0",
+     .group = Group::sorted_set,
+     .arity = exactly(3),
+     .flags = Flag::readonly | Flag::blocking,
+     .keys = {key_at(1, KeyFlag::ro)},
+     .syntax = "key timeout:double",
+     .run = bzcard},
     {.name = "bzmpop",
      .summary = "Works like ZMPOP, but blocks until a member is available.",
      .complexity = "O(K) + O(M*log(N)) for K keys and M members removed.",

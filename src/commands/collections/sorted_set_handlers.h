@@ -42,6 +42,7 @@ Result<> zremrangebyrank(Call& call);
 Result<> zremrangebyscore(Call& call);
 
 // sorted_set_pop.cc
+Result<> bzcard(Call& call);
 Result<> bzmpop(Call& call);
 Result<> bzpopmax(Call& call);
 Result<> bzpopmin(Call& call);

@@ -64,6 +64,14 @@ Result<> zcard(Call& call) {
   return {};
 }
 
+Result<> bzcard(Call& call) {
+  TRY(const UnixMs deadline, call.timeout_arg(2));
+  TRY(const Entry* entry, find_sorted_set(call));
+  if (entry == nullptr) return call.wait_for_keys(deadline, TimeoutReply::null_array);
+  call.reply.integer(static_cast<std::int64_t>(SortedSetView(entry->body()).size()));
+  return {};
+}
+
 Result<> zcount(Call& call) {
   TRY(const ScoreRange range, parse_score_range(call.arg(2), call.arg(3)));
   return count(call, [&](const SortedSetView& set) { return set.range(range.low, range.high); });
