@@ -130,7 +130,7 @@ banyan_folder(programs/proxy/turns base)
 banyan_folder(programs/proxy/links client resp base)
 banyan_folder(programs/proxy/hot proxy_settings client resp base)
 banyan_folder(programs/proxy/core AS proxy search pinning turns links hot proxy_settings catalog users commands client json resp http config base
-  BATCHES ". ../commands ../sessions")
+  BATCHES ". ../commands ../sessions" ../splitting)
 target_link_libraries(banyan_proxy PUBLIC OpenSSL::Crypto)
 banyan_folder(programs/proxy AS proxy_program proxy client net os options base)
 banyan_folder(programs/dashboard/core AS dashboard operations client json resp base)

@@ -50,6 +50,7 @@ struct Pool {
   std::vector<std::string> readers = {};  // the users to which `reads` applies; empty for all
   bool reads_own_writes = false;          // even with reads from replicas; needs servers.lag_max
   HotLimits hot = {};                     // the limits of the cache of hot values
+  bool is_non_atomic = false;             // some requests with keys on several shards are split
 
   // The keys of a *pinned* client are all on the shard that its tag selects.
   std::string pin = {};                                            // the tag, or empty

@@ -80,7 +80,8 @@ def cluster(nodes: Nodes) -> str:
 
 def test_the_table_has_only_deployments_that_are_tested(nodes: Nodes):
     assert list(documented()) == ["Sentinel group", "Ring", "Ring with --pin", "Cluster",
-                                  "Cluster with --pin", "Sharded groups with --pin"]
+                                  "Cluster with --non-atomic", "Cluster with --pin",
+                                  "Sharded groups with --pin"]
 
 
 def test_applications_with_a_sentinel_group(nodes: Nodes):
@@ -100,6 +101,10 @@ def test_applications_with_a_cluster(nodes: Nodes):
     check(nodes, "Cluster", cluster(nodes))
 
 
+def test_applications_with_a_non_atomic_cluster(nodes: Nodes):
+    check(nodes, "Cluster with --non-atomic", cluster(nodes), "--non-atomic")
+
+
 def test_applications_with_a_pinned_cluster(nodes: Nodes):
     check(nodes, "Cluster with --pin", cluster(nodes), *PIN)
 
@@ -115,5 +120,6 @@ test_applications_with_a_sentinel_group.limit_s = 300
 test_applications_with_a_ring.limit_s = 300
 test_applications_with_a_pinned_ring.limit_s = 300
 test_applications_with_a_cluster.limit_s = 300
+test_applications_with_a_non_atomic_cluster.limit_s = 300
 test_applications_with_a_pinned_cluster.limit_s = 300
 test_applications_with_pinned_sharded_groups.limit_s = 300

@@ -165,6 +165,11 @@ def test_a_cluster(nodes: Nodes):
     walk(nodes, start_proxy(nodes, f"redis+cluster://{primaries[0].address}"))
 
 
+def test_a_non_atomic_cluster(nodes: Nodes):
+    primaries, _ = make_cluster(nodes, 2, 0, cluster_node_timeout=None)
+    walk(nodes, start_proxy(nodes, f"redis+cluster://{primaries[0].address}", "--non-atomic"))
+
+
 def test_sharded_groups(nodes: Nodes):
     walk(nodes, start_groups(nodes, nodes.banyan(), nodes.banyan())[1])
 

@@ -121,6 +121,11 @@ Result<> set_repeat_writes(Pool& pool, const Given& /*given*/) {
   return {};
 }
 
+Result<> set_non_atomic(Pool& pool, const Given& /*given*/) {
+  pool.is_non_atomic = true;
+  return {};
+}
+
 Result<> set_sentinel_user(Pool& pool, const Given& given) {
   pool.servers.sentinel_login.user = given.value();
   return {};
@@ -368,6 +373,10 @@ options::Section pool_options(std::vector<Pool>& pools) {
                        "keys can be used together. With slots, the servers store each key as "
                        "{TAG}key. The option may be repeated.",
                .set = for_last_pool(pools, add_pin)},
+              {.name = "--non-atomic",
+               .help = "Run transactions, pops, renames, XREAD and reads of several sets even if "
+                       "their keys are on several shards. They are then not atomic.",
+               .set = for_last_pool(pools, set_non_atomic)},
               {.name = "--repeat-writes",
                .help = "Send a write again if its server fails before it replies, instead of "
                        "reporting an error. The write may then run twice.",

@@ -1,42 +1,18 @@
 #include "programs/proxy/commands/blocking_commands.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
-#include <functional>
 
 #include "base/check.h"
-#include "base/number.h"
+#include "programs/proxy/core/blocked_request.h"
 #include "programs/proxy/core/forwarding.h"
+#include "programs/proxy/core/receipt_choice.h"
 #include "programs/proxy/core/reply_text.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
 namespace {
 
-// A server may round a shorter timeout down to 0, which means no timeout.
-constexpr Duration kShortestWait = 10ms;
-// However short its timeout is, a command gets this much time to reach a server and check its keys.
-constexpr Duration kShortestSearch = 1s;
 constexpr Duration kFirstRecallPause = 10ms;
-
-// Returns a hash that is equal for commands that can be given each other's reply. The timeout does
-// not matter, and neither does the order of the keys of a pop, which job queues change from one
-// call to the next.
-std::uint64_t fingerprint(const client::CommandFacts& facts, Words words, const Access& access) {
-  std::vector<Bytes> parts(words.begin(), words.end());
-  parts[0] = facts.name;
-  parts[find_timeout(facts, words)] = {};
-  if (!facts.name.starts_with("blmove") && facts.name != "brpoplpush" &&
-      facts.name != "xreadgroup") {
-    std::vector<std::size_t> keys;  // they are adjacent
-    find_keys(facts, words, keys);
-    if (!keys.empty()) std::ranges::sort(std::span(parts).subspan(keys[0], keys.size()));
-  }
-  std::string text = fmt::format("{} {} ", access.protocol, access.database);
-  resp::append_command(text, parts);
-  return std::hash<std::string>()(text);
-}
 
 class BlockingCall final : public Client::Wait, private client::Answer {
  public:
@@ -44,17 +20,14 @@ class BlockingCall final : public Client::Wait, private client::Answer {
       : client_(client),
         pending_(pending),
         facts_(*request.facts),
-        words_(request.words.begin(), request.words.end()),
-        timeout_at_(find_timeout(facts_, request.words)),
+        request_(request, now()),
         place_(place),
         ring_changes_(client.login().router().ring_changes()),
         options_(call_options(client, {.words = request.words, .raw = {}, .facts = &facts_})),
         began_(now()) {
-    const double length = parse_double(words_[timeout_at_]).value_or(0);
-    const double us = length * (reads_streams() ? 1e3 : 1e6);
-    if (us > 0 && us < static_cast<double>(kForever.count()))
-      deadline_ = began_ + Duration(static_cast<std::int64_t>(us));
-    if (!facts_.is_readonly) choose_receipt(request);
+    if (facts_.is_readonly) return;
+    identity_ = choose_receipt(client, facts_, request.words);
+    receipt_ = encode_receipt(identity_);
   }
 
   // The id $ would skip the entries that arrive between two attempts, so it is replaced by the id
@@ -64,9 +37,9 @@ class BlockingCall final : public Client::Wait, private client::Answer {
     if (facts_.name == "xread") find_keys(facts_, words(), keys);
     client::Command lookup{.place = place_, .is_readonly = true, .timeout = kShortestSearch};
     for (const std::size_t key : keys) {
-      if (words_[key + keys.size()] != "$") continue;
+      if (request_.word(key + keys.size()) != "$") continue;
       unknown_ids_.push_back(key + keys.size());
-      resp::append_command(lookup.bytes, {"XREVRANGE", words_[key], "+", "-", "COUNT", "1"});
+      resp::append_command(lookup.bytes, {"XREVRANGE", request_.word(key), "+", "-", "COUNT", "1"});
     }
     if (unknown_ids_.empty()) return wait();
     lookup.replies = static_cast<std::uint32_t>(unknown_ids_.size());
@@ -92,26 +65,8 @@ class BlockingCall final : public Client::Wait, private client::Answer {
 
  private:
   Instant now() const { return client_.worker().loop().now(); }
-  bool reads_streams() const { return !facts_.keyword.empty(); }
-  std::vector<Bytes> words() const { return {words_.begin(), words_.end()}; }
+  std::vector<Bytes> words() const { return request_.words(); }
   const KeyPrefix* prefix() const { return client_.login().backend().prefix.get(); }
-
-  void choose_receipt(const Request& request) {
-    constexpr std::size_t kRunIdDigits = 16;
-    WorkerContext& worker = client_.worker();
-    const std::uint64_t own = fingerprint(facts_, request.words, client_.login().access());
-    if (const OpenReceipts::Receipt* const open = client_.open_receipts.find(own)) {
-      identity_ = *open;
-    } else {
-      const Bytes run_id = Bytes(worker.common().run_id).substr(0, kRunIdDigits);
-      identity_ = {
-          .fingerprint = own,
-          .caller = client_.open_receipts.next_caller(fmt::format("{}:{}", run_id, client_.id())),
-          .number = worker.next_receipt_number()};
-    }
-    resp::append_command(receipt_,
-                         {"CLIENT", "RECEIPT", identity_.caller, std::to_string(identity_.number)});
-  }
 
   Bytes receipt() const override { return receipt_; }
 
@@ -128,16 +83,10 @@ class BlockingCall final : public Client::Wait, private client::Answer {
     send(std::move(command));
   }
 
-  void set_time_left() {
-    if (deadline_ == Instant::max()) return;
-    const std::int64_t ms = std::max(deadline_ - now(), kShortestWait) / 1ms + 1;
-    words_[timeout_at_] =
-        reads_streams() ? std::to_string(ms) : fmt::format("{}.{:03}", ms / 1000, ms % 1000);
-  }
-
   bool renew(std::string& bytes) override {
-    if (is_recalled_ || now() >= std::max(deadline_, began_ + kShortestSearch)) return false;
-    set_time_left();
+    if (is_recalled_ || now() >= std::max(request_.deadline(), began_ + kShortestSearch))
+      return false;
+    request_.set_time_left(now());
     bytes.clear();
     resp::append_command(bytes, words());
     return true;
@@ -149,8 +98,8 @@ class BlockingCall final : public Client::Wait, private client::Answer {
     for (std::size_t i = 0; i < std::min(ranges.size(), unknown_ids_.size()); ++i) {
       if (ranges[i].kind != resp::Value::Kind::array) continue;
       const std::vector<resp::Value>& entries = ranges[i].items;
-      words_[unknown_ids_[i]] =
-          entries.empty() || entries[0].items.empty() ? "0-0" : entries[0].items[0].text;
+      const bool is_empty = entries.empty() || entries[0].items.empty();
+      request_.set_word(unknown_ids_[i], is_empty ? "0-0" : Bytes(entries[0].items[0].text));
     }
   }
 
@@ -177,30 +126,17 @@ class BlockingCall final : public Client::Wait, private client::Answer {
 
   void put_back() {
     const auto self = std::move(client_.wait);
-    set_time_left();
-    std::vector<Bytes> said = words();
-    std::vector<std::size_t> keys;
-    if (prefix() != nullptr) find_keys(facts_, said, keys);
-    for (const std::size_t key : keys) said[key].remove_prefix(prefix()->text().size());
-    std::string request;
-    resp::append_command(request, said);
-    client_.input().put_back(request);
-    if (pending_.is_silent && client_.replies().mode() == ReplyMode::on)
-      client_.replies().set_mode(ReplyMode::skip);
-    pending_.is_silent = true;
-    pending_.on_reply(kOkReply);
+    request_.put_back(client_, pending_);
   }
 
   Client& client_;
   PendingReply& pending_;
   const client::CommandFacts& facts_;
-  std::vector<std::string> words_;
-  const std::size_t timeout_at_;  // the index of the timeout in `words_`
+  BlockedRequest request_;
   const client::Place place_;
   const std::uint64_t ring_changes_;  // Router::ring_changes() when `place_` was found
   const client::CallOptions options_;
   const Instant began_;
-  Instant deadline_ = Instant::max();
   std::vector<std::size_t> unknown_ids_;  // the indexes of the ids being looked up
   OpenReceipts::Receipt identity_;
   std::string receipt_;  // the CLIENT RECEIPT command; empty for a read

@@ -5,13 +5,13 @@
 #include "client/refusal.h"
 #include "programs/proxy/commands/import_commands.h"
 #include "programs/proxy/commands/script_commands.h"
+#include "programs/proxy/core/failure_text.h"
 #include "programs/proxy/core/forwarding.h"
+#include "programs/proxy/splitting/split_transaction.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
 namespace {
-
-constexpr std::size_t kTransactionBytesMax = 64UL * 1024 * 1024;
 
 // Returns true if the watched keys have moved to another server, or are being moved.
 bool is_redirected(Bytes replies) {
@@ -147,7 +147,7 @@ void send_transaction(const Call& call, Transaction& transaction) {
 }  // namespace
 
 void run_multi(const Call& call) {
-  call.client.transaction().begin_multi();
+  call.client.transaction().begin_multi(call.client.login().backend().splits);
   call.reply_ok();
 }
 
@@ -158,7 +158,7 @@ void queue_command(const Call& call, bool is_for_servers) {
     return call.reply_error("ERR MULTI calls can not be nested");
   if (equals_ignoring_case(words[0], "watch"))
     return call.reply_error("ERR WATCH inside MULTI is not allowed");
-  if (transaction.bytes() > kTransactionBytesMax) {
+  if (transaction.bytes() > Transaction::kBytesMax) {
     transaction.refuse();
     return call.reply_error("ERR the transaction is too large for a proxy");
   }
@@ -181,15 +181,16 @@ void run_exec(const Call& call) {
                            transaction->place() != state.watch_place();
   if (transaction->is_refused() || leaves_slot) {
     state.forget_watch(router);
-    return call.reply_error(leaves_slot
-                                ? "CROSSSLOT Keys in request don't hash to the same slot"
-                                : "EXECABORT Transaction discarded because of previous errors.");
+    return call.reply_error(
+        leaves_slot ? kCrossSlot : "EXECABORT Transaction discarded because of previous errors.");
   }
   if (state.has_lost_watch()) {
     state.forget_watch(router);
     return call.reply(null_array(call.protocol()));
   }
   if (transaction->count() == 0 && !state.is_watching()) return call.reply("*0\r\n");
+  if (transaction->is_split())
+    return run_split_transaction(call.client, call.request, *transaction);
   send_transaction(call, *transaction);
 }
 
@@ -206,7 +207,7 @@ void run_watch(const Call& call) {
   Backend& backend = client.login().backend();
   const Result<client::Place> place = find_place(backend.router, *call.request.facts, call.words());
   if (!place || (state.is_watching() && *place != state.watch_place()))
-    return call.reply_error("CROSSSLOT Keys in request don't hash to the same slot");
+    return call.reply_error(kCrossSlot);
   const bool is_first = !state.is_watching();
   client::Command command{.place = *place,
                           .session = state.begin_watch(backend.router, *place),

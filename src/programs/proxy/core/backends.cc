@@ -70,6 +70,7 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
     deployment.channel_slot = topology::slot_of(access.pin, deployment.slots);
   auto backend = std::make_unique<Backend>(loop_, deployment, rng_.next());
   backend->first_origin = first_origin;
+  backend->splits = pool_->is_non_atomic && access.pin.empty() && !backend->router.has_one_group();
   backend->unused_since = loop_.now();
   backend->router.flush_with(unflushed_);
   const bool is_of_pool =

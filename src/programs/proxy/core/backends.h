@@ -24,6 +24,7 @@
 #include "programs/proxy/core/channels.h"
 #include "programs/proxy/core/statistics.h"
 #include "programs/proxy/hot/hot_values.h"
+#include "programs/proxy/links/key_waits.h"
 #include "programs/proxy/links/server_log.h"
 #include "programs/proxy/links/topologies.h"
 #include "programs/proxy/pinning/key_prefix.h"
@@ -54,18 +55,23 @@ struct Access {
 
 struct Backend {
   Backend(Loop& loop, const client::Deployment& deployment, std::uint64_t seed)
-      : router(loop, deployment, seed), channels(loop, router), searches(loop) {
+      : router(loop, deployment, seed),
+        channels(loop, router),
+        key_waits(loop, router),
+        searches(loop) {
     if (deployment.has_slots()) router.set_on_route_changed([this] { channels.follow_soon(); });
   }
 
   client::Router router;
   Channels channels;
+  KeyWaits key_waits;
   search::Turns searches;
   std::unique_ptr<HotValues> hot;     // null if all replies come from servers
   std::unique_ptr<KeyPrefix> prefix;  // null unless its clients are pinned to a slot
   // The index of its first origin in the pool's ring; a pinned backend has only that one.
   std::size_t first_origin = 0;
   std::size_t sessions = 0;  // the number of sessions that use it
+  bool splits = false;       // it runs requests whose keys are in several places (--non-atomic)
   bool is_accepted = false;  // a server has accepted its access
   // The pool has other servers now, so sessions leave as soon as they can.
   bool is_replaced = false;

@@ -80,6 +80,7 @@ void Client::close() {
   if (!transaction_.is_watch_unconfirmed()) transaction_.close_watch(login_.router());
   connection_.close();
   replies_.abandon();
+  wait.reset();
 }
 
 std::size_t Client::held_bytes() {

@@ -28,4 +28,10 @@ std::string with_outcome_code(const Backends& pool, Bytes error_reply, bool may_
   return {};
 }
 
+std::string with_advice(const Pool& pool, Bytes error_reply) {
+  if (!pool.is_non_atomic || !error_reply.substr(1).starts_with(kCrossSlot)) return {};
+  return std::string(error_reply.substr(0, error_reply.size() - 2)) +
+         "; give the keys the same hash tag, or keep the application on one shard with --pin\r\n";
+}
+
 }  // namespace banyan::proxy

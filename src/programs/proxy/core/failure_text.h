@@ -17,6 +17,8 @@
 
 namespace banyan::proxy {
 
+constexpr const char* kCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot";
+
 // Returns the server's NOAUTH if that is the cause of the error, and otherwise an empty text.
 std::string demand_for_login(const Error& error);
 
@@ -27,5 +29,9 @@ std::string encode_failure(const Pool& pool, const client::Failure& failure);
 // or the real reply was too large. Returns such a reply with its outcome code if the code that it
 // has would mislead the client, and an empty string otherwise.
 std::string with_outcome_code(const Backends& pool, Bytes error_reply, bool may_write);
+
+// With --non-atomic, returns a CROSSSLOT reply with the remedies added. Returns an empty string for
+// other replies and pools.
+std::string with_advice(const Pool& pool, Bytes error_reply);
 
 }  // namespace banyan::proxy

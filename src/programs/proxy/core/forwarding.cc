@@ -59,6 +59,14 @@ void forward(Client& client, const Request& request) {
                       *answer);
 }
 
+void forward_to_one_place(Client& client, const Request& request) {
+  client::Router& router = client.login().router();
+  PendingReply& reply = begin_server_call(client, request, request.raw.size());
+  follow_write(client, reply, request.facts);
+  router.start(make_command(router, request.facts, request.words, call_options(client, request)),
+               reply);
+}
+
 Duration request_timeout(const Login& login) {
   const Duration timeout = login.pool().pool().timeout;
   return timeout > 0us ? timeout : kForever;

@@ -24,6 +24,8 @@ inline bool needs_own_connection(Client& client, std::size_t request_bytes) {
 
 // Sends a request that does not block, or answers it from the hot values.
 void forward(Client& client, const Request& request);
+// The same for a client that is not pinned, and several keys that are known to be in one place.
+void forward_to_one_place(Client& client, const Request& request);
 
 Duration request_timeout(const Login& login);
 client::CallOptions call_options(Client& client, const Request& request);

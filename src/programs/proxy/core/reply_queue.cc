@@ -83,7 +83,8 @@ void ReplyQueue::settle(PendingReply& reply, const client::Failure& failure) {
 
 void ReplyQueue::settle_error(PendingReply& reply, Bytes error) {
   ++login_.pool().counters.usage.errors;
-  const std::string recoded = with_outcome_code(login_.pool(), error, reply.may_write);
+  std::string recoded = with_outcome_code(login_.pool(), error, reply.may_write);
+  if (recoded.empty()) recoded = with_advice(login_.pool().pool(), error);
   pass_on(reply, recoded.empty() ? error : Bytes(recoded));
 }
 

@@ -4,8 +4,10 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "client/run_command.h"
 #include "programs/proxy/core/channel_places.h"
+#include "programs/proxy/core/failure_text.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -27,11 +29,8 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
         facts != nullptr ? find_place(router, *facts, words) : find_place_of_unknown(router, words);
     if (!place && facts == nullptr)
       wrong = place.error().reply_line();
-    else if (!place ||
-             (*place != client::kAnywhere && place_ != client::kAnywhere && *place != place_))
-      wrong = "CROSSSLOT Keys in request don't hash to the same slot";
-    else if (*place != client::kAnywhere)
-      place_ = *place;
+    else if (!place || !move_to(*place))
+      wrong = kCrossSlot;
   }
   if (!wrong.empty()) {
     is_refused_ = true;
@@ -41,6 +40,31 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   ++count_;
   is_readonly_ &= facts != nullptr && (facts->is_readonly || client::is_harmless(*facts));
   return {};
+}
+
+// Returns false if the next command cannot be for this place.
+bool Transaction::move_to(client::Place place) {
+  if (place == client::kAnywhere || place == place_) return true;
+  if (place_ != client::kAnywhere) {
+    if (!may_split_) return false;
+    changes_.push_back({.from = place_, .bytes = bytes_.size(), .count = count_});
+  }
+  place_ = place;
+  return true;
+}
+
+std::vector<Transaction::Stretch> Transaction::stretches() const {
+  std::vector<Stretch> all;
+  Change begin{.from = client::kAnywhere, .bytes = kMulti.size(), .count = 0};
+  const auto add_until = [&](const Change& end) {
+    all.push_back({.place = end.from,
+                   .commands = Bytes(bytes_).substr(begin.bytes, end.bytes - begin.bytes),
+                   .count = end.count - begin.count});
+    begin = end;
+  };
+  for (const Change& change : changes_) add_until(change);
+  add_until({.from = place_, .bytes = bytes_.size(), .count = count_});
+  return all;
 }
 
 void Transaction::load_first(Bytes script) {
@@ -56,6 +80,7 @@ bool Transaction::send_first(Bytes command) {
 }
 
 client::Command Transaction::take_command() {
+  CHECK(!is_split());
   resp::append_command(bytes_, {"EXEC"});
   bytes_.insert(0, preface_);
   return {.bytes = std::move(bytes_),

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "client/run_command.h"
 #include "programs/proxy/pinning/key_prefix.h"
@@ -15,6 +16,11 @@ namespace banyan::proxy {
 
 class Transaction {
  public:
+  static constexpr std::size_t kBytesMax = 64UL * 1024 * 1024;
+
+  // If `may_split`, the commands may be for different places.
+  explicit Transaction(bool may_split) : may_split_(may_split) {}
+
   // Returns the text of an error, or an empty text. `is_for_servers` is false for a command that
   // must not reach a server.
   std::string add(const client::Router& router, std::span<const Bytes> words, bool is_for_servers);
@@ -31,16 +37,41 @@ class Transaction {
   std::size_t bytes() const { return preface_.size() + bytes_.size(); }
   client::Place place() const { return place_; }
   // Returns the commands with MULTI and EXEC around them. The reply to EXEC is the last one.
+  // Requires that the transaction is not split.
   client::Command take_command();
+
+  // ---- A *split* transaction has commands for several places.
+  bool is_split() const { return !changes_.empty(); }
+  // Consecutive commands for one place.
+  struct Stretch {
+    client::Place place;
+    Bytes commands;
+    std::uint32_t count;
+  };
+  std::vector<Stretch> stretches() const;
+  Bytes preface() const { return preface_; }
+  std::uint8_t preface_count() const { return preface_count_; }
+  bool is_readonly() const { return is_readonly_; }
 
   std::vector<KeyNames> key_names;  // one for each command, if the client is pinned to a slot
 
  private:
-  std::string bytes_ = "*1\r\n$5\r\nMULTI\r\n";
+  static constexpr Bytes kMulti = "*1\r\n$5\r\nMULTI\r\n";
+  // The end of a stretch, after which the place changes.
+  struct Change {
+    client::Place from;
+    std::size_t bytes;
+    std::uint32_t count;
+  };
+  bool move_to(client::Place place);
+
+  std::string bytes_ = std::string(kMulti);
+  std::vector<Change> changes_;
   std::string preface_;
   std::uint8_t preface_count_ = 0;
   std::uint32_t count_ = 0;
-  client::Place place_ = client::kAnywhere;
+  client::Place place_ = client::kAnywhere;  // of the last command that has one
+  const bool may_split_;
   bool is_refused_ = false;
   bool is_readonly_ = true;
 };

@@ -27,9 +27,9 @@ class UnwatchCall final : public client::Answer {
 
 }  // namespace
 
-void TransactionState::begin_multi() {
+void TransactionState::begin_multi(bool may_split) {
   CHECK(!is_in_multi());
-  queued_ = std::make_unique<Transaction>();
+  queued_ = std::make_unique<Transaction>(may_split && is_idle());
 }
 
 Transaction& TransactionState::queued() {

@@ -23,7 +23,8 @@ class TransactionState {
 
   // ---- MULTI.
   bool is_in_multi() const { return queued_ != nullptr; }
-  void begin_multi();
+  // Even with `may_split`, a transaction that follows WATCH has to stay in one place.
+  void begin_multi(bool may_split);
   // Requires an open MULTI.
   Transaction& queued();
   // Returns the queued commands, or null if no MULTI was open.

@@ -11,6 +11,7 @@
 #include "programs/proxy/commands/own_commands.h"
 #include "programs/proxy/commands/search_commands.h"
 #include "programs/proxy/commands/transaction_commands.h"
+#include "programs/proxy/splitting/split_commands.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -124,13 +125,26 @@ bool Dispatcher::run_with_checks(Client& client, const Request& request) {
   return run_admitted(client, {.words = words, .raw = raw, .facts = request.facts});
 }
 
-bool Dispatcher::run_admitted(Client& client, const Request& request) {
-  const Call call{client, request};
-  if (client.login().is_logged_in() && touches_control_key(client, request)) {
-    refuse(call, client::kControlKeyRefusal);
-  } else if (may_forward(client, request)) {
+// Returns false if the request is postponed.
+bool Dispatcher::start(Client& client, const Request& request) {
+  const Splitting splitting =
+      may_split(client, request) ? try_to_split(client, request) : Splitting::declined;
+  if (splitting == Splitting::started || splitting == Splitting::postponed)
+    return splitting == Splitting::started;
+  if (splitting == Splitting::needless && request.raw.size() < kLargeRequest &&
+      !client::will_block(*request.facts, request.words))
+    forward_to_one_place(client, request);
+  else if (may_forward(client, request))
     forward(client, request);
-  } else if (!dispatch_admitted(call)) {
+  else
+    return dispatch_admitted({client, request});
+  return true;
+}
+
+bool Dispatcher::run_admitted(Client& client, const Request& request) {
+  if (client.login().is_logged_in() && touches_control_key(client, request)) {
+    refuse({client, request}, client::kControlKeyRefusal);
+  } else if (!start(client, request)) {
     DCHECK(!client.replies().is_empty());  // Only a reply wakes the input again.
     is_postponed_ = true;
     return false;

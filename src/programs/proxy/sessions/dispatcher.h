@@ -23,6 +23,8 @@ class Dispatcher {
     if (may_forward(client, request) && client.login().guard() == nullptr &&
         client.login().backend().prefix == nullptr && !touches_control_key(client, request) &&
         client.tracking().caching() == client::Caching::as_usual) [[likely]] {
+      if (may_split(client, request)) [[unlikely]]
+        return run_with_checks(client, request);
       forward(client, request);
       return true;
     }
@@ -36,13 +38,21 @@ class Dispatcher {
     const bool is_simple = facts != nullptr && facts->first_key != 0 && !facts->blocks &&
                            !facts->changes_connection && facts->count_at == 0 &&
                            facts->first_key != client::CommandFacts::kContainer;
-    return is_simple && request.raw.size() < kLargeRequest && client.login().is_logged_in() &&
-           !client.transaction().is_in_multi() && !client.is_in_subscriber_mode();
+    return is_simple && request.raw.size() < kLargeRequest && is_free(client);
+  }
+  static bool may_split(Client& client, const Request& request) {
+    return client.login().backend().splits && request.facts != nullptr &&
+           request.facts->has_many_keys() && is_free(client);
+  }
+  static bool is_free(Client& client) {
+    return client.login().is_logged_in() && !client.transaction().is_in_multi() &&
+           !client.is_in_subscriber_mode();
   }
   static bool touches_control_key(Client& client, const Request& request) {
     return client.login().router().deployment().slots != 0 &&
            client::touches_control_key(request.facts, request.words);
   }
+  static bool start(Client& client, const Request& request);
   bool run_admitted(Client& client, const Request& request);
   bool run_with_checks(Client& client, const Request& request);
 

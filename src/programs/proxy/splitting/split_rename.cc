@@ -1,0 +1,144 @@
+#include "programs/proxy/splitting/split_rename.h"
+
+#include <algorithm>
+
+#include "client/refusal.h"
+#include "programs/proxy/core/reply_text.h"
+#include "programs/proxy/splitting/split_call.h"
+#include "resp/request_writer.h"
+
+namespace banyan::proxy {
+namespace {
+
+class SplitRename final : public SplitCall {
+ public:
+  SplitRename(Client& client, const Request& request, bool replaces)
+      : SplitCall(client, request, request.raw.size()),
+        name_(request.facts->name),
+        source_(request.words[1]),
+        target_(request.words[2]),
+        place_(router().place_of(source_)),
+        replaces_(replaces) {}
+  ~SplitRename() override { watch_.forget_watch(router()); }
+
+  // The command names one key twice, because it must be valid in one slot. That also makes it
+  // harmless if it does run, for a user who may not run MULTI.
+  void rehearse() {
+    const std::string& key = is_copy() ? target_ : source_;
+    run(make_rehearsal(router().place_of(key), resp::encode_command({name_, key, key}), 1),
+        [this](const Outcome& outcome) {
+          if (outcome.is_bad() && !is_only_discard_refused(outcome)) return give_up(outcome);
+          is_copy() ? dump() : watch();
+        });
+  }
+
+ private:
+  static constexpr unsigned kWatchesMax = 16, kCopiesMax = 4;
+
+  bool is_copy() const { return name_ == "copy"; }
+
+  // A connection with a watch is not redirected or replaced by the Router.
+  void watch() {
+    client::Command command = make({"WATCH", source_});
+    command.may_write = false;
+    command.session = watch_.begin_watch(router(), place_);
+    run(std::move(command), [this](const Outcome& outcome) {
+      watch_.confirm_watch();
+      if (!outcome.is_bad()) return dump();
+      watch_.close_watch(router());
+      if (!is_passing(outcome)) return give_up(outcome);
+      if (++watches_ < kWatchesMax) return watch();
+      give_up({.failure = {{Error(Errc::closed, outcome.describe()), false}}});
+    });
+  }
+
+  void dump() {
+    const std::string commands =
+        resp::encode_command({"PEXPIRETIME", source_}) + resp::encode_command({"DUMP", source_});
+    client::Command command = make_transaction(place_, commands, 2);
+    command.is_readonly = true;
+    run(std::move(command), [this](const Outcome& outcome) {
+      if (outcome.is_bad()) return give_up(outcome);
+      const Outcome both{.replies = std::string(after_header(client::last_reply(outcome.replies)))};
+      if (both.is_bad()) return give_up(both);
+      Bytes value = both.replies;
+      const Bytes expiry = client::take_reply(value);
+      if (value.starts_with('$') && !is_null_reply(value)) return restore(expiry, value);
+      if (copies_ > 0) return leave_both("the source was deleted meanwhile");
+      reply(is_copy() ? ":0\r\n" : "-ERR no such key\r\n");
+    });
+  }
+
+  // Both arguments are encoded replies.
+  void restore(Bytes expiry, Bytes value) {
+    const Bytes time = expiry.starts_with(":-") ? "0" : expiry.substr(1, expiry.size() - 3);
+    const Bytes payload = after_header(value.substr(0, value.size() - 2));
+    std::vector<Bytes> words = {"RESTORE", target_, time, payload, "ABSTTL"};
+    if (replaces_) words.emplace_back("REPLACE");
+    run(make(words), [this](const Outcome& outcome) {
+      if (outcome.replies.starts_with("-BUSYKEY")) return reply(":0\r\n");
+      if (outcome.failure && copies_ == 0) return report(outcome);
+      if (outcome.is_bad()) return give_up(outcome);
+      ++copies_;
+      is_copy() ? reply(":1\r\n") : delete_source();
+    });
+  }
+
+  void delete_source() {
+    client::Command command = make_transaction(place_, resp::encode_command({"DEL", source_}), 1);
+    const client::SessionId session = command.session = watch_.take_watch();
+    run(std::move(command), [this, session](const Outcome& outcome) {
+      router().close_session(session, !outcome.is_bad());
+      if (outcome.is_bad() &&
+          (!is_passing(outcome) || (outcome.failure && outcome.failure->may_have_run)))
+        return give_up(outcome);
+      if (!outcome.is_bad() && !is_null_reply(client::last_reply(outcome.replies)))
+        return reply(replaces_ ? kOkReply : ":1\r\n");
+      // RENAMENX must not replace a destination that another client may have written by now.
+      if (replaces_ && copies_ < kCopiesMax) return watch();
+      leave_both("the source has changed meanwhile, and was kept");
+    });
+  }
+
+  // Returns whether the command may succeed on a new connection.
+  static bool is_passing(const Outcome& bad) {
+    if (!bad.failure) return client::is_refusal(bad.describe(), true, false);
+    return bad.failure->error.code() != Errc::timed_out &&
+           bad.failure->error.code() != Errc::custom;
+  }
+
+  // Before the first RESTORE, nothing has been changed.
+  void give_up(const Outcome& bad) {
+    if (copies_ > 0) return leave_both(bad.describe());
+    bad.failure ? report({.failure = {{bad.failure->error, false}}}) : report(bad);
+  }
+  void leave_both(const std::string& reason) {
+    report_partial("the destination was written, but the rename did not finish: " + reason);
+  }
+
+  const Bytes name_;
+  const std::string source_, target_;
+  const client::Place place_;  // of the source
+  const bool replaces_;
+  TransactionState watch_;
+  unsigned watches_ = 0;  // that have failed
+  unsigned copies_ = 0;   // how often the destination has been written
+};
+
+}  // namespace
+
+void run_split_rename(Client& client, const Request& request,
+                      std::span<const std::size_t> /*keys*/) {
+  const Words options = request.words.subspan(3);
+  const auto is_replace = [](Bytes word) { return equals_ignoring_case(word, "replace"); };
+  const auto other = std::ranges::find_if_not(options, is_replace);
+  if (other == options.end())
+    (new SplitRename(client, request, request.facts->name == "rename" || !options.empty()))
+        ->rehearse();
+  else if (equals_ignoring_case(*other, "db") && other + 1 != options.end())
+    client.replies().add(refuse_to_split("COPY with DB cannot be split"));
+  else
+    client.replies().add(encode_error("ERR syntax error"));
+}
+
+}  // namespace banyan::proxy
