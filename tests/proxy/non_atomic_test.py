@@ -306,6 +306,19 @@ def test_waits_follow_a_slot_that_moves(nodes: Nodes):
                                     ("GET", A)])[-3:] == [["OK", "OK"], "OK", b"2"]
 
 
+def test_waits_and_split_writes_outlast_a_failover(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes)
+    proxy = start_proxy(nodes, f"redis+cluster://{primaries[0].address}", OPTION)
+    clients = start_waits(proxy, primaries[2])
+    nodes.wait_in_step(primaries[2], replicas[2])
+    primaries[2].kill()
+    wait_until(lambda: proxy.call("EXISTS", "{a}x"), "a replica takes over", 30)
+    assert proxy.client().pipeline([*transaction(("SET", "{b}s", 1), ("SET", "{a}s", 2)),
+                                    ("RENAME", "{a}s", "{b}s"), ("GET", "{b}s")])[-3:] == \
+        [["OK", "OK"], "OK", b"2"]
+    end_waits(proxy, clients)
+
+
 def test_waits_move_to_a_new_process(nodes: Nodes):
     proxy, _, second = two_shards(nodes)
     clients = start_waits(proxy, second)
