@@ -1,4 +1,5 @@
-"""banyan-proxy answers GET of hot keys from its memory."""
+"""banyan-proxy answers reads of hot keys from its memory."""
+import random
 import socket
 import threading
 import time
@@ -8,7 +9,7 @@ from lib.cluster import make_cluster
 from lib.fake import Talk
 from lib.nodes import Node, Nodes
 from lib.proxy import Proxy, start_proxy, url_of
-from lib.resp import Client
+from lib.resp import Client, encode
 from lib.wait import wait_until
 from proxy.proxy_routes_test import reads, refusal
 
@@ -51,6 +52,60 @@ def test_hot_keys_are_answered_from_memory(nodes: Nodes):
 def test_hot_keys_of_a_cluster(nodes: Nodes):
     primaries, _ = make_cluster(nodes, 2, 0)
     check_changes(start_proxy(nodes, f"redis+cluster://{primaries[0].address}", *HOT), primaries)
+
+
+READS = [("HGET", "h", "a"), ("hget", "h", "missing"), ("HMGET", "h", "a", "missing", "b"),
+         ("HGETALL", "h"), ("HKEYS", "h"), ("HVALS", "h"), ("HLEN", "h"), ("HEXISTS", "h", "c"),
+         ("HSTRLEN", "h", "a"), ("JSON.GET", "j"), ("JSON.GET", "j", "$.a")]
+
+
+def commands(server: Node) -> int:
+    return int(server.info("stats")["total_commands_processed"])
+
+
+def test_reads_of_hashes_and_documents_are_answered_from_memory(nodes: Nodes):
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server), "--hot-keys", "2:1mb")
+
+    def replies(client: Client, reads_to_send: list[tuple]) -> list:
+        client.send_raw(b"".join(encode(*read) for read in reads_to_send))
+        return [client.read() for _ in reads_to_send]
+
+    for protocol in (2, 3):
+        server.call("DEL", "h")
+        server.call("HSET", "h", "a", 1, "b", "")
+        server.call("JSON.SET", "j", "$", '{"a":[1]}')
+        client, direct = proxy.client(protocol=protocol), server.client(protocol=protocol)
+
+        def is_hot() -> bool:
+            expected, before = replies(direct, READS), commands(server)
+            return replies(client, READS * 50) == expected * 50 and commands(server) == before + 1
+        wait_until(is_hot, "all are answered from memory", 30)
+        direct.pipeline([("HSET", "h", "a", 22, "c", 3), ("JSON.ARRAPPEND", "j", "$.a", 2)])
+        wait_until(is_hot, "the changes are answered from memory")
+        assert client.call("HSET", "h", "a", "own") == 0 and client.call("HGET", "h", "a") == b"own"
+        other = [("JSON.GET", "j", "FORMAT", "EXPAND", "$.a"), ("GET", "h")] * 500
+        assert replies(client, other) == replies(direct, other)
+
+
+def test_a_key_with_most_reads_sends_few_to_its_server(nodes: Nodes):
+    hot, cold = nodes.banyan(), nodes.banyan()
+    client = start_proxy(nodes, url_of(cold), "--prefix", "hot", url_of(hot), *HOT).client()
+    client.pipeline([("HSET", "hot", field, "v") for field in range(10)] +
+                    [("HSET", key, 0, "v") for key in range(1000)])
+    chance = random.Random(1)
+
+    def share_sent(batches: int) -> float:
+        before, total = reads(hot, "hget"), 0
+        for _ in range(batches):
+            batch = [("HGET", "hot", chance.randrange(10)) if chance.random() < 0.9
+                     else ("HGET", chance.randrange(1000), 0) for _ in range(1000)]
+            assert client.pipeline(batch) == [b"v"] * len(batch)
+            total += sum(read[1] == "hot" for read in batch)
+        return (reads(hot, "hget") - before) / total
+
+    wait_until(lambda: share_sent(1) < 0.01, "the key is hot", 30)
+    assert share_sent(200) < 0.01
 
 
 class SilentServer:

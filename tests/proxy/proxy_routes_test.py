@@ -8,8 +8,8 @@ from lib.proxy import Proxy, proxy_path, start_proxy, url_of
 from lib.wait import wait_until
 
 
-def reads(node: Node) -> int:
-    found = node.info("commandstats").get("cmdstat_get", "calls=0,")
+def reads(node: Node, command: str = "get") -> int:
+    found = node.info("commandstats").get(f"cmdstat_{command}", "calls=0,")
     return int(found.split("calls=")[1].split(",")[0])
 
 

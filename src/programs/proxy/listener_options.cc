@@ -427,8 +427,8 @@ options::Section read_options(std::vector<Pool>& pools) {
            .set = for_last_pool(pools, set_order)},
           {.name = "--hot-keys",
            .value = "KEYS:BYTES",
-           .help = "Answer GET for up to this many hot keys from the memory of the proxy, for "
-                   "example 100:10mb.",
+           .help = "Answer reads of up to this many hot strings, hashes and JSON documents from "
+                   "the memory of the proxy, for example 100:10mb.",
            .set = for_last_pool(pools, set_hot)},
       }};
 }

@@ -1,8 +1,10 @@
 #include "programs/proxy/hot/hot_values.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/number.h"
+#include "client/run_command.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -12,6 +14,7 @@ namespace {
 // alternates writes and reads would cause an extra read for each of its own.
 constexpr Duration kPause = 10ms;
 constexpr Duration kRenewedAfter = 500ms, kAgeMax = 1s;
+constexpr std::size_t kNameBytesMax = 4096;
 
 client::Deployment tracked(client::Deployment servers) {
   servers.login.protocol = 3;
@@ -22,7 +25,7 @@ client::Deployment tracked(client::Deployment servers) {
 // The result of the transaction that read() sends. Its replies have the form "+OK +QUEUED +QUEUED
 // *2 :ttl $5 hello", with line ends in place of the spaces.
 struct Found {
-  std::int64_t ttl_ms;  // negative if the key does not expire
+  std::int64_t ttl_ms;  // -1 if the key does not expire, and -2 if it is missing
   Bytes reply;
 };
 std::optional<Found> parse(Bytes replies) {
@@ -36,33 +39,76 @@ std::optional<Found> parse(Bytes replies) {
   return Found{*life, replies};
 }
 
-// Only GET is cached, because its reply is the same in both protocols and for all clients.
-bool is_get(std::span<const Bytes> words) {
-  return words.size() == 2 && equals_ignoring_case(words[0], "get");
+// The replies of these reads depend on nothing but the value of their key. With FORMAT, that of
+// JSON.GET also depends on the protocol.
+bool can_be_cached(std::span<const Bytes> words) {
+  static constexpr Bytes kReads[] = {"get",   "hget",  "hgetall", "hmget",   "json.get",
+                                     "hkeys", "hvals", "hlen",    "hexists", "hstrlen"};
+  const auto is_command = [&](Bytes name) { return equals_ignoring_case(words[0], name); };
+  const auto is_format = [](Bytes word) { return equals_ignoring_case(word, "format"); };
+  return words.size() > 1 && std::ranges::any_of(kReads, is_command) &&
+         (!is_command("json.get") || std::ranges::none_of(words.subspan(2), is_format));
+}
+
+// The name of an entry consists of its command in lower case and the arguments after the key.
+void write_name(std::string& name, std::span<const Bytes> words) {
+  name.clear();
+  for (const char c : words[0]) name += to_lower(c);
+  if (words.size() > 2) resp::append_command(name, words.subspan(2));
+}
+
+// Tracking needs RESP3. In the replies of those reads, only maps and nulls differ from RESP2.
+std::string in_resp2(Bytes reply) {
+  if (reply.starts_with('_')) return "$-1\r\n";
+  if (!reply.starts_with('*') && !reply.starts_with('%')) return std::string(reply);
+  std::string elements;
+  std::size_t count = 0;
+  for (reply.remove_prefix(reply.find('\n') + 1); !reply.empty(); ++count) {
+    const Bytes element = client::take_reply(reply);
+    elements += element.starts_with('_') ? "$-1\r\n" : element;
+  }
+  return '*' + std::to_string(count) + "\r\n" + elements;
 }
 
 }  // namespace
 
 HotValues::HotValues(Loop& loop, client::Deployment servers, std::uint64_t seed,
                      const HotLimits& limits)
-    : loop_(loop), limits_(limits), router_(loop, tracked(std::move(servers)), seed) {
+    : loop_(loop),
+      limits_(limits),
+      protocol_(servers.login.protocol),
+      router_(loop, tracked(std::move(servers)), seed) {
   router_.set_tracker(this);
 }
 
 HotValues::~HotValues() { router_.set_tracker(nullptr); }
 
+HotValues::Entry* HotValues::find_entry(std::span<const Bytes> words) {
+  const auto of_key = words.size() > 1 ? by_key_.find(words[1]) : by_key_.end();
+  if (of_key == by_key_.end() || !can_be_cached(words)) return nullptr;
+  write_name(name_, words);
+  const auto found = of_key->second.find(name_);
+  return found == of_key->second.end() ? nullptr : found->second;
+}
+
 void HotValues::want(std::span<const Bytes> words) {
-  if (!is_get(words) || by_key_.contains(words[1])) return;
-  make_room(limits_.keys - 1);
-  Entry& entry = entries_.emplace_back(*this, words[1]);
-  by_key_.emplace(entry.key, std::prev(entries_.end()));
+  if (!can_be_cached(words) || find_entry(words) != nullptr) return;
+  write_name(name_, words);
+  if (name_.size() > kNameBytesMax) return;
+  if (!by_key_.contains(words[1])) make_room(limits_.keys - 1);
+  Entry& entry = entries_.emplace_back(*this, words, name_);
+  auto& of_key = by_key_[entry.key()];
+  if (!of_key.empty()) entry.counted_bytes = sizeof(Entry) + entry.key().size() + 2 * name_.size();
+  bytes_ += entry.counted_bytes;
+  of_key.emplace(entry.name, &entry);
   read(entry);
+  make_room(limits_.keys);
 }
 
 Bytes HotValues::find(std::span<const Bytes> words, Instant since) {
-  const auto found = is_get(words) ? by_key_.find(words[1]) : by_key_.end();
-  if (found == by_key_.end()) return {};
-  Entry& entry = *found->second;
+  Entry* const found = find_entry(words);
+  if (found == nullptr) return {};
+  Entry& entry = *found;
   entry.was_used = true;
   const Instant now = loop_.now();
   const bool is_known = (entry.is_uncacheable || !entry.reply.empty()) && entry.ends > now;
@@ -75,17 +121,17 @@ Bytes HotValues::find(std::span<const Bytes> words, Instant since) {
   return {};
 }
 
-// PTTL and GET run in one transaction, so that the time to live belongs to the value.
+// PTTL and the read run in one transaction, so that the time to live belongs to the value.
 void HotValues::read(Entry& entry) {
   if (std::exchange(entry.is_asked, true)) return;
   entry.has_changed = false;
   entry.asked_at = loop_.now();
   client::Command command{.replies = 4, .is_readonly = true, .is_transaction = true};
   resp::append_command(command.bytes, {"MULTI"});
-  resp::append_command(command.bytes, {"PTTL", entry.key});
-  resp::append_command(command.bytes, {"GET", entry.key});
+  resp::append_command(command.bytes, {"PTTL", entry.key()});
+  resp::append_command(command.bytes, std::vector<Bytes>(entry.words.begin(), entry.words.end()));
   resp::append_command(command.bytes, {"EXEC"});
-  command.place = router_.has_one_group() ? 0 : router_.place_of(entry.key);
+  command.place = router_.has_one_group() ? 0 : router_.place_of(entry.key());
   entry.ticket = router_.start(std::move(command), entry);
 }
 
@@ -97,9 +143,10 @@ void HotValues::on_read(Entry& entry, Bytes replies) {
   entry.has_changed = false;
   entry.read_at = entry.asked_at;
   entry.ends = found->ttl_ms < 0 ? Instant::max() : entry.read_at + found->ttl_ms * 1ms;
-  entry.is_uncacheable = !found->reply.starts_with('$') || found->reply.size() > limits_.bytes / 4;
+  entry.is_uncacheable = found->ttl_ms == -2 || found->reply.starts_with('-') ||
+                         found->reply.size() > limits_.bytes / 4;
   if (entry.is_uncacheable) return;
-  entry.reply = found->reply;
+  entry.reply = protocol_ == 2 ? in_resp2(found->reply) : std::string(found->reply);
   bytes_ += entry.reply.size();
   make_room(limits_.keys);
 }
@@ -113,7 +160,7 @@ void HotValues::forget(Entry& entry) {
 
 // Entries that have not been used since the previous pass are removed first.
 void HotValues::make_room(std::size_t keys_max) {
-  while (entries_.size() > keys_max || bytes_ > limits_.bytes) {
+  while (by_key_.size() > keys_max || bytes_ > limits_.bytes) {
     Entry& first = entries_.front();
     if (std::exchange(first.was_used, false)) {
       entries_.splice(entries_.end(), entries_, entries_.begin());
@@ -121,15 +168,21 @@ void HotValues::make_room(std::size_t keys_max) {
     }
     forget(first);
     if (first.is_asked) router_.cancel(first.ticket);
-    by_key_.erase(first.key);
+    bytes_ -= first.counted_bytes;
+    const auto of_key = by_key_.find(first.key());
+    of_key->second.erase(first.name);
+    if (of_key->second.empty()) by_key_.erase(of_key);
     entries_.pop_front();
   }
 }
 
 void HotValues::on_changed(const resp::Value& invalidation) {
   if (invalidation.items[1].is_null()) return on_forgotten();
-  for (const resp::Value& key : invalidation.items[1].items)
-    if (const auto found = by_key_.find(key.text); found != by_key_.end()) forget(*found->second);
+  for (const resp::Value& key : invalidation.items[1].items) {
+    const auto of_key = by_key_.find(key.text);
+    if (of_key == by_key_.end()) continue;
+    for (const auto& [name, entry] : of_key->second) forget(*entry);
+  }
 }
 
 void HotValues::on_forgotten() {
