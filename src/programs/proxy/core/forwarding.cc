@@ -17,6 +17,13 @@ bool answer_from_memory(Client& client, HotValues& hot, const Request& request) 
   return true;
 }
 
+void gather_read(Client& client, const Request& request) {
+  PendingReply& reply = begin_server_call(client, request, request.raw.size());
+  client.replies().hold_up_later_requests();
+  client.worker().merged_reads().gather(client.login().router(), request,
+                                        call_options(client, request), reply);
+}
+
 // Passes a reply on to a pinned client, with the keys named as that client knows them.
 class RenamedReply final : public client::Answer {
  public:
@@ -43,6 +50,9 @@ class RenamedReply final : public client::Answer {
 void forward(Client& client, const Request& request) {
   Backend& backend = client.login().backend();
   if (backend.hot != nullptr && answer_from_memory(client, *backend.hot, request)) return;
+  // The reads of a pipeline are not merged, because the requests after them would have to wait.
+  if (request.is_last && client.replies().is_empty() && MergedReads::accepts(request))
+    return gather_read(client, request);
   PendingReply& reply = begin_server_call(client, request, request.raw.size());
   follow_write(client, reply, request.facts);
   if (suits_any_server(request.facts) && is_ring(backend.router)) [[unlikely]]

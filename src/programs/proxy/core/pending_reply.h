@@ -34,6 +34,8 @@ class alignas(64) PendingReply final : public client::Answer {
 
   void on_reply(Bytes reply) override;
   void on_failure(const client::Failure& failure) override;
+  // Undoes ReplyQueue::hold_up_later_requests(), which only this request may have called.
+  void release_later_requests() const;
   // Returns false if the client has gone. The reply must still be answered.
   bool is_awaited() const { return queue != nullptr; }
 

@@ -19,6 +19,10 @@ void PendingReply::on_failure(const client::Failure& failure) {
   queue->settle(*this, failure);
 }
 
+void PendingReply::release_later_requests() const {
+  if (queue != nullptr) queue->release_later_requests();
+}
+
 ReplyQueue::ReplyQueue(Connection& connection, const RequestInput& input, const Login& login)
     : connection_(connection),
       input_(input),

@@ -79,6 +79,10 @@ class ReplyQueue {
   void add(Bytes encoded) { settle(begin(), encoded); }
   // Requires a pending reply.
   void hold_up_later_requests();
+  void release_later_requests() {
+    holds_up_ = false;
+    wake_input();
+  }
 
   // ---- Reading one's own writes.
   void mark_as_write(PendingReply& reply);

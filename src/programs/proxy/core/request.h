@@ -22,6 +22,7 @@ struct Request {
   Words words;
   Bytes raw;                          // the bytes as they arrived; empty for an inline request
   const client::CommandFacts* facts;  // null for a command that the proxy does not know
+  bool is_last = false;               // the client has sent nothing after it so far
 };
 
 }  // namespace banyan::proxy

@@ -20,6 +20,7 @@
 #include "base/env.h"
 #include "programs/proxy/core/backends.h"
 #include "programs/proxy/core/memory_account.h"
+#include "programs/proxy/core/merged_reads.h"
 #include "programs/proxy/core/meters.h"
 #include "programs/proxy/core/pending_reply.h"
 #include "programs/proxy/core/scripts.h"
@@ -91,6 +92,7 @@ class WorkerContext final : public ScriptStore {
   Agenda& agenda() { return agenda_; }
   Coalescing& coalescing() { return coalescing_; }
   PendingReplies& pending() { return pending_; }
+  MergedReads& merged_reads() { return merged_reads_; }
   HotKeys& hot_keys() { return hot_keys_; }
   MemoryAccount& memory() { return memory_; }
   // Records that this many more bytes may be held for a client. This may evict any client.
@@ -145,6 +147,7 @@ class WorkerContext final : public ScriptStore {
   Agenda agenda_;
   Coalescing coalescing_;
   PendingReplies pending_;
+  MergedReads merged_reads_;
   MemoryAccount memory_;
   HotKeys hot_keys_;
   std::unique_ptr<Timing> timing_;

@@ -122,7 +122,8 @@ bool Dispatcher::run_with_checks(Client& client, const Request& request) {
   const std::vector<Bytes> words(renamed->begin(), renamed->end());
   std::string raw;
   resp::append_command(raw, words);
-  return run_admitted(client, {.words = words, .raw = raw, .facts = request.facts});
+  return run_admitted(
+      client, {.words = words, .raw = raw, .facts = request.facts, .is_last = request.is_last});
 }
 
 // Returns false if the request is postponed.

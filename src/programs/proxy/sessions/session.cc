@@ -132,7 +132,8 @@ void Session::run_requests(Bytes& bytes) {
     if (!words.empty()) {
       const Request request{.words = words,
                             .raw = bytes[0] == '*' ? bytes.substr(0, parsed) : Bytes(),
-                            .facts = client::find_command(words)};
+                            .facts = client::find_command(words),
+                            .is_last = parsed == bytes.size()};
       if (!dispatcher_.run(client_, request)) return input.set_paused(true);
     }
     bytes.remove_prefix(parsed);

@@ -115,6 +115,7 @@ bool Worker::end_turn() {
   Agenda& agenda = context_.agenda();
   Timing* const timing = context_.timing();
   agenda.take_scheduled([](Session& session) { session.run_held_input(); });
+  context_.merged_reads().start_all();
   for (const auto& pool : pools_) pool->flush();
   for (const auto& pool : ended_pools_) pool->flush();
   if (timing != nullptr) timing->on_requests_sent();
