@@ -3,6 +3,7 @@ import gzip
 import hashlib
 import io
 import json
+import platform
 import re
 import shutil
 import subprocess
@@ -16,6 +17,7 @@ PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-deploy", "banyan-
             "banyan-backup", "banyan-relay", "banyan-check", "banyan-dashboard"]
 SECOND_NAMES = {"banyan-sentinel": "banyan-server", "banyan-restore": "banyan-backup"}
 USER = 999
+LIBRARIES = Path(f"/lib/{platform.machine()}-linux-gnu")
 SOURCES = ROOT / "packaging/kubernetes"
 OCI = "application/vnd.oci.image"
 
@@ -44,9 +46,18 @@ def licences_of(files: set[Path]) -> set[Path]:
             if (licence := Path("/usr/share/doc", line.partition(":")[0], "copyright")).exists()}
 
 
+def is_debians(file: Path) -> bool:
+    return any(map(file.is_relative_to, ("/etc", "/lib", "/lib64", "/usr/lib", "/usr/share")))
+
+
 def add_file(root: Path, source: Path) -> None:
-    """Puts a file of this system at the same path."""
-    target = root / source.relative_to("/")
+    """Puts a file of this system at the same path.
+
+    The libraries of a compiler that was installed elsewhere go beside Debian's, because the image
+    has no ld.so.cache that could name another folder.
+    """
+    place = source if is_debians(source) else LIBRARIES / source.name
+    target = root / place.relative_to("/")
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(source, target)
 
@@ -75,8 +86,8 @@ def add_optional_libraries(root: Path) -> None:
 
 def fill_root(root: Path, programs: Path) -> None:
     tools = [Path(path) for path in [shutil.which("redis-cli")] if path]
+    add_optional_libraries(root)  # First, so that the programs' newer libstdc++ replaces theirs.
     add_programs(root, [programs / name for name in PROGRAMS] + tools)
-    add_optional_libraries(root)
     for name, program in SECOND_NAMES.items():
         (root / "usr/bin" / name).symlink_to(program)
     if (authorities := Path("/etc/ssl/certs/ca-certificates.crt")).exists():
