@@ -3,8 +3,9 @@
 // Unlike operations::balance_costs(), which a person starts to make all loads equal, this leaves
 // alone what is good enough, and considers all measures.
 //
-// Invariants   The plan does not raise the highest load. No move takes the last slot of a shard, fills the memory of
-//              its target beyond kRoomShare, or skews its target in a measure that has precedence.
+// Invariants   The plan does not raise the highest load. No move takes the last slot of a shard,
+//              fills the memory of its target beyond kRoomShare, or skews its target in a measure
+//              that has precedence.
 // Threads      None; a pure function.
 #pragma once
 

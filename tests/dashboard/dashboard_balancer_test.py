@@ -72,7 +72,7 @@ def test_killing_the_balancer_in_the_middle_of_a_move_loses_no_write(nodes: Node
         page.stop(signal.SIGKILL)
         page.start()
         wait_until(lambda: jobs(page)[0]["state"] != "running", "the move ends", 60)
-        wait_until(lambda: "running" not in [each["state"] for each in report(page)["decisions"][:1]],
+        wait_until(lambda: all(d["state"] != "running" for d in report(page)["decisions"][:1]),
                    "the old decision is closed", 60)
     assert jobs(page)[0]["state"] == "done"
     assert client.errors == [] and client.wrong_keys() == []
