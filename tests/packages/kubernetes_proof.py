@@ -151,7 +151,7 @@ def test_the_balancer_grows_a_cluster_to_four_shards_and_back(nodes: Nodes):
         ballast = [f"ballast:{number}" for number in range(2600)]
         with shop.writer() as writer, shop.connect(shop.address(), shop.password()) as client:
             for key in ballast:
-                client.call("SET", key, "x" * 50_000)
+                client.call("SET", key, "x" * 49_000)
             shop.wait(lambda: has_servers(4), "a shard is added")
             assert client.call("UNLINK", *ballast) == len(ballast)
             shop.wait(lambda: has_servers(3), "the shard is removed")
