@@ -72,14 +72,19 @@ std::int64_t data_bytes(const Seen& server) {
   return std::max<std::int64_t>(bytes, 0);
 }
 
-// The samples may have missed a large key, so the memory that they do not explain counts in full.
-std::int64_t leaving_bytes(const Seen& source, const SlotRanges& slots) {
+struct Leaving {
+  std::int64_t bytes;
+  std::int64_t unexplained = 0;  // more may leave, because the samples may have missed a large key
+};
+
+Leaving leaving_with(const Seen& source, const SlotRanges& slots) {
   const std::int64_t all = data_bytes(source);
-  if (source.slot_bytes.empty()) return all;
+  if (source.slot_bytes.empty()) return {all};
   const auto bytes = source.slot_bytes.begin();
-  std::int64_t sum = std::max<std::int64_t>(all - std::reduce(bytes, source.slot_bytes.end()), 0);
+  std::int64_t sum = 0;
   for (const auto& [first, last] : slots) sum += std::reduce(bytes + first, bytes + last + 1);
-  return std::min(sum, all);
+  return {std::min(sum, all),
+          std::max<std::int64_t>(all - std::reduce(bytes, source.slot_bytes.end()), 0)};
 }
 
 Wire::Replies ask_one(Wire& wire, const Seen& server, std::vector<client::Words> commands) {
@@ -154,9 +159,13 @@ std::int64_t arriving_bytes(const std::vector<Move>& moves, const Seen& target) 
   for (const Move& move : moves)
     if (move.target == &target)
       std::ranges::copy(move.slots, std::back_inserter(by_source[move.source]));
-  std::int64_t bytes = 0;
-  for (const auto& [source, slots] : by_source) bytes += leaving_bytes(*source, slots);
-  return bytes;
+  std::int64_t bytes = 0, unexplained = 0;
+  for (const auto& [source, slots] : by_source) {
+    const Leaving leaving = leaving_with(*source, slots);
+    bytes += leaving.bytes;
+    unexplained = std::max(unexplained, leaving.unexplained);
+  }
+  return bytes + unexplained;
 }
 
 void measure_slots(Wire& wire, Seen& source) {

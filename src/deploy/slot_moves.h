@@ -25,7 +25,9 @@ int filled_shards(const View& view);
 Wire::Call call_for(const Move& move);
 // Returns null unless a move from this server has failed in the last few seconds.
 const Export* recently_failed_export(const Seen& source);
-// Returns the most bytes that these moves may bring to `target`.
+// Returns the bytes that these moves bring to `target`. Of the memory that the samples of a source
+// do not explain, it includes the largest amount. That covers the next move, and the caller asks
+// again before each. The sum of these amounts would forbid a large cluster to add a shard.
 std::int64_t arriving_bytes(const std::vector<Move>& moves, const Seen& target);
 // Fills in the `slot_bytes` of a primary. It changes nothing on that server.
 void measure_slots(Wire& wire, Seen& source);

@@ -67,6 +67,21 @@ View cluster_with(const std::vector<int>& counts) {
   return view;
 }
 
+TEST(DeploySlotMoves, bring_the_unexplained_memory_of_one_source_at_a_time) {
+  constexpr int kSources = 16, kSlotsEach = kClusterSlots / kSources, kSlotBytes = 1000;
+  std::vector<int> counts(kSources, kSlotsEach);
+  counts.push_back(0);
+  View view = cluster_with(counts);
+  for (Seen& source : std::span(view.members).first(kSources)) {
+    source.facts.keys = 1;
+    source.facts.memory = kSlotsEach * kSlotBytes + 100'000 + source.shard;
+    source.slot_bytes.assign(kClusterSlots, 0);
+    std::fill_n(source.slot_bytes.begin() + source.self.slots[0].first, kSlotsEach, kSlotBytes);
+  }
+  EXPECT_EQ(arriving_bytes(moves_of(view), view.members.back()),
+            kClusterSlots / (kSources + 1) * kSlotBytes + 100'000 + kSources - 1);
+}
+
 TEST(DeploySlotMoves, continue_to_fill_a_new_shard_but_leave_an_old_one_small) {
   View view = cluster_with({5461, 5461, 4096, 1366});
   EXPECT_TRUE(moves_of(view).empty());
