@@ -159,6 +159,8 @@ def proxy(deployment: Deployment, site: Site, member: Member) -> list[str]:
         words += ["--reads", "prefer-replica", "--read-own-writes"]
     if deployment.plan.has("pinned-proxy"):
         words += ["--pin", deployment.slots.moving_tags()[0]]
+    if deployment.plan.has("jobs-on-several-shards"):
+        words += ["--non-atomic"]
     if deployment.plan.has("repeating-proxy"):
         words += ["--repeat-writes", "--max-memory", "64mb"]
     if deployment.plan.has("home-proxy") and site is not (home := deployment.sites[0]):
@@ -176,6 +178,8 @@ def dashboard(deployment: Deployment, site: Site, member: Member) -> list[str]:
         words += ["--alert-webhook", deployment.webhook.url]
     if deployment.webhook and site.proxy:
         words += ["--proxies", f"{site.proxy.host.name}:{site.proxy.port}"]
+    if deployment.plan.has("balanced"):
+        words += ["--balance", "load", "--balance-after", "4s", "--balance-busy", "35"]
     if not deployment.is_sharded:
         return [*words, site_url(deployment, site)]
     return [*words, "--slots", str(deployment.slots.count),

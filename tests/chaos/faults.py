@@ -367,6 +367,6 @@ TARGETS = Table("target", [
            choose=one_of(lambda deployment, *_: [deployment.relay_target])),
     Target("the-backup", (*STRUCK, "backups"), weight=2,
            choose=one_of(lambda deployment, *_: [deployment.sites[0].backup])),
-    Target("the-dashboard", (*STRUCK, setups.SHARDED),
+    Target("the-dashboard", (*STRUCK, f"{setups.SHARDED} balanced"),
            choose=one_of(lambda _, site, __: [site.dashboard])),
 ], least=0)

@@ -9,7 +9,8 @@ from pathlib import Path
 
 from lib.nodes import working_folders
 
-from . import assembly, backups, configuration, copies, restarts, setups, shards, verdicts
+from . import (assembly, backups, balancing, configuration, copies, restarts, setups, shards,
+               verdicts)
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
 from .member import Kind, Member, connect
@@ -285,6 +286,7 @@ OPERATIONS = Table("operation", [
     Operation("move-slots", SHARDS, run=shards.move_slots, weight=4),
     Operation("move-slots-by-keys", (setups.CLUSTERS,), f"{ALONE} {setups.SITES}",
               run=partial(shards.move_slots, by_keys=True), weight=2),
+    Operation("skew-memory", ("balanced",), run=balancing.skew_memory, weight=2),
     Operation("add-shard", SHARDS, ALONE, run=shards.add_shard),
     Operation("remove-shard", SHARDS, ALONE, run=shards.remove_shard),
     Operation("add-site", (setups.SITES,), ALONE, run=add_site),

@@ -98,6 +98,10 @@ OPTIONS = [
         # The ballast fits into this budget only once, and leaves little room for data in transit.
         Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
                own_lines=("memory-budget 72mb",)),
+        # The dashboard balances, but only skew-memory makes a shard busy enough for it.
+        Option("balanced", needs=(CLUSTERS, *ONE_SITE_OF_OURS),
+               excludes=f"tls full-memory {HEAVY_KEYS}",
+               lines=("maxmemory 72mb", "cluster-slot-stats-enabled yes")),
     ]),
     Table("backlog", [
         Option("default-backlog", weight=2),

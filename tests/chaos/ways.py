@@ -57,16 +57,19 @@ class PoppingWorker(Client):
     def duties(self) -> list[Any]:
         return [self.workload.tags[0]]
 
+    def queues(self, duty: str) -> list[str]:
+        return [f"popped:{{{duty}}}"]
+
     def perform(self, duty: str) -> bool:
-        key = f"popped:{{{duty}}}"
+        keys = self.queues(duty)
         if self.job is None:
             self.added += 1
-            self.route.call(duty, "RPUSH", key, self.added)
+            self.route.call(duty, "RPUSH", self.chance.choice(keys), self.added)
             self.job, self.is_excused = b"%d" % self.added, False
             self.journal.result.writes += 1
         began = time.monotonic()
         try:
-            popped = self.route.call(duty, "BLPOP", key, 0.2)
+            popped = self.route.call(duty, "BLPOP", *keys, 0.2)
         except TROUBLE as error:
             self.is_excused |= clients.outcome_of(error) is Outcome.unknown
             raise
@@ -77,6 +80,13 @@ class PoppingWorker(Client):
         if is_empty or popped and popped[1] == self.job:
             self.job = None
         return popped is not None
+
+
+class SplitPoppingWorker(PoppingWorker):
+    """It has a list on each shard, and waits for all of them with one command."""
+
+    def queues(self, duty: str) -> list[str]:
+        return [f"popped:{{{tag}}}" for tag in self.workload.tags]
 
 
 class Publisher(Client):
@@ -242,6 +252,10 @@ WAYS = Table("way in", [
     Way("popped-jobs", needs=("quorum", "one-site", "aof-always", "banyan-only", setups.PROXIES),
         excludes="empty from-old-backup declared-restore restarts-after-flush full-cache",
         clients=(PoppingWorker,)),
+    Way("jobs-on-several-shards",
+        needs=("quorum-cluster", "one-site", "aof-always", "banyan-only", "proxy repeating-proxy"),
+        excludes="empty from-old-backup declared-restore restarts-after-flush full-cache",
+        clients=(SplitPoppingWorker,)),
     Way("pub-sub", needs=("commands",), clients=(Publisher, Subscriber)),
     Way("conflicting-writes", needs=("commands",), clients=(Contender,)),
     Way("replica-reads", needs=("commands",), excludes="servers all-defaults",
