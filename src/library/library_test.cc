@@ -268,14 +268,17 @@ TEST(Future, goes_on_without_its_caller) {
   EXPECT_EQ(client.echo("y"), "y");
 }
 
+// It starts suspended, as client.md demands. In the frame of one that starts at once, GCC 16 counts
+// references without synchronisation, after another thread may have resumed it.
 struct Task {
   struct promise_type {  // NOLINT(readability-identifier-naming): C++ looks for it
-    Task get_return_object() { return {}; }
-    std::suspend_never initial_suspend() { return {}; }
+    Task get_return_object() { return {std::coroutine_handle<promise_type>::from_promise(*this)}; }
+    std::suspend_always initial_suspend() { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_void() {}
     void unhandled_exception() { std::terminate(); }
   };
+  std::coroutine_handle<> start;
 };
 
 Task count_to_three(v1::Client& client, std::atomic<std::int64_t>& result) {
@@ -289,7 +292,7 @@ TEST(Awaiting, resumes_a_coroutine_with_the_reply) {
   const TestServer server;
   v1::Client client(server.url());
   std::atomic<std::int64_t> result = 0;
-  count_to_three(client, result);
+  count_to_three(client, result).start();
   while (result == 0) std::this_thread::yield();
   EXPECT_EQ(result, 3);
 }
