@@ -99,7 +99,7 @@ void ask(banyan::Client& client) {
       const auto run = [&](auto&& style) { return to_text(style.command(words)); };
       if (way == "fetch" || way == "forget") {
         if (way == "forget") client.forget(words.at(1));
-        std::cout << (way == "fetch" ? fetch(client, words) : "OK") << std::endl;
+        std::cout << (way == "fetch" ? fetch(client, words) : "OK") << '\n' << std::flush;
         continue;
       }
       if (way == "listen" || way == "hear") {
@@ -107,11 +107,11 @@ void ask(banyan::Client& client) {
           subscription =
               client.subscribe({words.at(2)}, words[1] == "sharded" ? banyan::Channels::sharded
                                                                     : banyan::Channels::names);
-        std::cout << (way == "hear" ? hear(subscription.value()) : "OK") << std::endl;
+        std::cout << (way == "hear" ? hear(subscription.value()) : "OK") << '\n' << std::flush;
         continue;
       }
       if (way == "together" || way == "atomic" || way == "watching") {
-        std::cout << run_together(client, words) << std::endl;
+        std::cout << run_together(client, words) << '\n' << std::flush;
         continue;
       }
       const bool has_way = way == "cached" || way == "nearest" || way == "replica";
@@ -120,9 +120,9 @@ void ask(banyan::Client& client) {
                     : way == "nearest" ? run(client.nearest())
                     : way == "replica" ? run(client.replica())
                                        : run(client))
-                << std::endl;
+                << '\n' << std::flush;
     } catch (const banyan::Error& error) {
-      std::cout << "error " << error.what() << std::endl;
+      std::cout << "error " << error.what() << '\n' << std::flush;
     }
   }
 }
@@ -172,7 +172,7 @@ void load(banyan::Client& client, double seconds, int threads) {
             << ", \"writes\": " << counts.writes << ", \"unrun\": " << counts.unrun
             << ", \"perhaps_run\": " << counts.perhaps_run
             << ", \"ran_twice\": " << counts.ran_twice << ", \"slowest_ms\": " << counts.slowest_ms
-            << "}" << std::endl;
+            << "}" << '\n' << std::flush;
 }
 
 banyan::Options make_options(const std::string& servers) {
@@ -230,7 +230,7 @@ int main(int argc, char** argv) {
     if (words[at] == "ask") ask(client);
     if (words[at] == "load") load(client, std::stod(words.at(at + 1)), std::stoi(words.at(at + 2)));
   } catch (const std::exception& error) {
-    std::cout << "error " << error.what() << std::endl;
+    std::cout << "error " << error.what() << '\n' << std::flush;
     return 1;
   }
   return 0;

@@ -24,7 +24,8 @@ SeriesCheck::SeriesCheck(Env& env, const CommandLine& settings,
 }
 
 // Any one server of the deployment is asked. The router ends in a later turn than its callback.
-void SeriesCheck::ask(const client::Deployment& servers, const Questions& questions, Take take) {
+void SeriesCheck::ask(const client::Deployment& servers, const Questions& questions,
+                      const Take& take) {
   constexpr Duration kPause = 5s;
   client::Deployment first = servers;
   first.slots = 0;
@@ -32,7 +33,7 @@ void SeriesCheck::ask(const client::Deployment& servers, const Questions& questi
   Loop& loop = env_.main_loop();
   line_.emplace(router_.emplace(loop, std::move(first), random_seed(env_)));
   line_->ask({.is_readonly = true, .timeout = kPause}, Questions(questions),
-             [=, this, &loop, &servers](Result<Replies> replies) {
+             [=, this, &loop, &servers](const Result<Replies>& replies) {
                timer_ = loop.call_after(replies ? 0s : kPause, [=, this, &servers] {
                  line_.reset();
                  router_.reset();

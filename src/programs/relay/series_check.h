@@ -26,7 +26,8 @@ class SeriesCheck {
  private:
   using Take = std::function<void(const changes::Replies&)>;
 
-  void ask(const client::Deployment& servers, const changes::Questions& questions, Take take);
+  void ask(const client::Deployment& servers, const changes::Questions& questions,
+           const Take& take);
   void on_source_settings(const resp::Value& reply);
 
   Env& env_;

@@ -166,7 +166,7 @@ Result<> Lookout::take(const changes::Replies& replies, Sighting sighting) {
 }
 
 Result<std::shared_ptr<const SlotView>> Lookout::read_slots(const resp::Value& reply) const {
-  const std::shared_ptr<const SlotView> known = sighting_ ? sighting_->slots : nullptr;
+  std::shared_ptr<const SlotView> known = sighting_ ? sighting_->slots : nullptr;
   SlotView view;
   if (layout_.is_cluster) {
     TRY(view, view_in_cluster(reply.text));
