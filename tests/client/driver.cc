@@ -120,7 +120,8 @@ void ask(banyan::Client& client) {
                     : way == "nearest" ? run(client.nearest())
                     : way == "replica" ? run(client.replica())
                                        : run(client))
-                << '\n' << std::flush;
+                << '\n'
+                << std::flush;
     } catch (const banyan::Error& error) {
       std::cout << "error " << error.what() << '\n' << std::flush;
     }
@@ -172,7 +173,8 @@ void load(banyan::Client& client, double seconds, int threads) {
             << ", \"writes\": " << counts.writes << ", \"unrun\": " << counts.unrun
             << ", \"perhaps_run\": " << counts.perhaps_run
             << ", \"ran_twice\": " << counts.ran_twice << ", \"slowest_ms\": " << counts.slowest_ms
-            << "}" << '\n' << std::flush;
+            << "}" << '\n'
+            << std::flush;
 }
 
 banyan::Options make_options(const std::string& servers) {
