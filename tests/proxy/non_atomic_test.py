@@ -222,6 +222,7 @@ def test_large_values_and_known_scripts_are_split_too(nodes: Nodes):
 def test_a_rename_does_not_delete_a_write_that_came_in_between(nodes: Nodes):
     first, second = nodes.banyan(), nodes.banyan()
     client = two_servers(nodes, first, second).client()
+    second.call("ACL", "SETUSER", "default", "-banyan.custody")  # the pause must stop RESTORE
 
     def interrupted(name: str):
         client.pipeline([("DEL", A, B), ("RPUSH", A, "old")])
@@ -235,6 +236,27 @@ def test_a_rename_does_not_delete_a_write_that_came_in_between(nodes: Nodes):
     assert interrupted("RENAME") == ("OK", [], [b"old", b"new"])
     error, *lists = interrupted("RENAMENX")
     assert str(error).startswith("UNCERTAIN") and lists == [[b"old", b"new"], [b"old"]]
+
+
+def test_a_rename_keeps_its_source_until_a_replica_has_the_copy(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 2, 2, cluster_node_timeout=None,
+                                       cluster_allow_replica_migration="no")
+    client = start_proxy(nodes, f"redis+cluster://{primaries[0].address}", OPTION,
+                         "--timeout", "2000").client()
+    client.call("SET", A, "old")
+    assert client.call("RENAME", A, B) == "OK"
+    assert replicas[1].call("DBSIZE") == 1
+
+    replicas[0].pause()
+    assert error_of(client, "RENAME", B, A).startswith("UNCERTAIN")
+    assert client.call("GET", B) == b"old"
+    client.call("DEL", A)
+
+    replicas[0].kill()
+    wait_until(lambda: primaries[0].info("replication")["connected_slaves"] == "0",
+               "the primary has lost its replica")
+    assert "no replica that could be promoted is in sync" in error_of(client, "RENAME", B, A)
+    assert (client.call("GET", A), client.call("GET", B)) == (None, b"old")
 
 
 def test_the_servers_check_the_rights_for_the_command_itself(nodes: Nodes):

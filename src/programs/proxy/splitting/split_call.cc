@@ -29,7 +29,7 @@ SplitCall::SplitCall(Client& client, const Request& request, std::size_t request
       protocol_(client.login().protocol()),
       shares_connections_(client.login().access().is_shared()),
       round_(router_) {
-  // The facts of EXEC do not say that it writes.
+  // EXEC is not flagged as a write, so every request that is not read-only is treated as one.
   follow_write(client, pending_, request.facts->is_readonly ? request.facts : nullptr);
   client.replies().hold_up_later_requests();
 }
@@ -62,10 +62,13 @@ client::Command SplitCall::make_rehearsal(client::Place place, Bytes commands,
   return command;
 }
 
+Duration SplitCall::time_left() const {
+  return std::max(deadline_ - router_.now(), std::min<Duration>(options_.timeout, 1s));
+}
+
 void SplitCall::run(std::vector<client::Command> commands, Round::OnEnd on_end) {
-  const Duration least = std::min<Duration>(options_.timeout, 1s);
   for (client::Command& command : commands) {
-    command.timeout = std::max(deadline_ - router_.now(), least);
+    command.timeout = time_left();
     command.blocks |= shares_connections_ && command.bytes.size() >= kLargeRequest;
   }
   round_.start(std::move(commands), std::move(on_end));

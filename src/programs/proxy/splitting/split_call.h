@@ -33,6 +33,8 @@ class SplitCall {
   client::Router& router() const { return router_; }
   int protocol() const { return protocol_; }
   bool is_awaited() const { return pending_.is_awaited(); }
+  // Returns the timeout that the next round gets.
+  Duration time_left() const;
   // Returns a command that is routed like a request of the client.
   client::Command make(Words words) const;
   client::Command make(std::initializer_list<Bytes> words) const { return make(Words(words)); }

@@ -25,17 +25,35 @@ class SplitRename final : public SplitCall {
   // harmless if it does run, for a user who may not run MULTI.
   void rehearse() {
     const std::string& key = is_copy() ? target_ : source_;
-    run(make_rehearsal(router().place_of(key), resp::encode_command({name_, key, key}), 1),
-        [this](const Outcome& outcome) {
-          if (outcome.is_bad() && !is_only_discard_refused(outcome)) return give_up(outcome);
-          is_copy() ? dump() : watch();
-        });
+    std::vector<client::Command> commands;
+    commands.push_back(
+        make_rehearsal(router().place_of(key), resp::encode_command({name_, key, key}), 1));
+    if (!is_copy())
+      commands.push_back({.bytes = resp::encode_command({"BANYAN.CUSTODY", "COPIED", "0", "0"}),
+                          .place = router().place_of(target_),
+                          .is_readonly = true});
+    run(std::move(commands), [this](const Outcomes& outcomes) {
+      if (outcomes[0].is_bad() && !is_only_discard_refused(outcomes[0]))
+        return give_up(outcomes[0]);
+      is_copy() ? dump() : on_offer(outcomes[1]);
+    });
   }
 
  private:
   static constexpr unsigned kWatchesMax = 16, kCopiesMax = 4;
 
   bool is_copy() const { return name_ == "copy"; }
+
+  // The source may be old, but its copy is a new write, which a failover could lose. The shard of
+  // the destination must therefore take custody of it, as in a slot move. Redis, Valkey and Banyan
+  // 0.4 do not know the question, and a user may lack the right to ask it.
+  void on_offer(const Outcome& offer) {
+    const Bytes error = offer.error();
+    if (offer.is_bad() && !error.starts_with("-ERR") && !error.starts_with("-NOPERM"))
+      return give_up(offer);
+    asks_custody_ = !offer.is_bad();
+    watch();
+  }
 
   // A connection with a watch is not redirected or replaced by the Router.
   void watch() {
@@ -75,11 +93,18 @@ class SplitRename final : public SplitCall {
     const Bytes payload = after_header(value.substr(0, value.size() - 2));
     std::vector<Bytes> words = {"RESTORE", target_, time, payload, "ABSTTL"};
     if (replaces_) words.emplace_back("REPLACE");
-    run(make(words), [this](const Outcome& outcome) {
+    client::Command command = make(words);
+    if (asks_custody_) {  // the server gives up before we do, so that the client learns its reason
+      const std::string wait = std::to_string(time_left() * 4 / 5 / 1ms);
+      resp::append_command(command.bytes, {"BANYAN.CUSTODY", "SECURED", wait});
+      command.replies = 2;
+      command.blocks = true;
+    }
+    run(std::move(command), [this](const Outcome& outcome) {
       if (outcome.replies.starts_with("-BUSYKEY")) return reply(":0\r\n");
       if (outcome.failure && copies_ == 0) return report(outcome);
+      if (outcome.replies.starts_with("+OK")) ++copies_;
       if (outcome.is_bad()) return give_up(outcome);
-      ++copies_;
       is_copy() ? reply(":1\r\n") : delete_source();
     });
   }
@@ -121,6 +146,7 @@ class SplitRename final : public SplitCall {
   const client::Place place_;  // of the source
   const bool replaces_;
   TransactionState watch_;
+  bool asks_custody_ = false;
   unsigned watches_ = 0;  // that have failed
   unsigned copies_ = 0;   // how often the destination has been written
 };

@@ -130,7 +130,7 @@ class SplitBlockingStreamRead final : public SplitWait {
     wait(conditions, false);
   }
 
-  // Returns true for an error that waiting would not mend.
+  // Returns true if the error would occur again in a later attempt.
   static bool is_final(const Outcome& outcome) {
     return outcome.failure ? outcome.failure->error.code() == Errc::custom : outcome.is_bad();
   }
