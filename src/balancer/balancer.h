@@ -35,6 +35,7 @@ class Balancer {
   // A question that has failed has an error as its reply.
   void on_replies(std::span<const resp::Value> replies, Instant now);
   void on_move_failed(Bytes why) { policy_.on_move_failed(why); }
+  void on_blocked(Bytes why) { policy_.on_blocked(why); }
 
   Report report() const;
 

@@ -91,6 +91,10 @@ void Policy::on_move_failed(Bytes why) {
   if (plan_ && plan_->is_moving) stop(fmt::format("A move has failed: {}", why));
 }
 
+void Policy::on_blocked(Bytes why) {
+  if (trial_ && trial_->shards && !trial_->settled_since) stop(why);
+}
+
 Report Policy::report() const {
   return {.mode = settings_.mode,
           .activity = activity_,

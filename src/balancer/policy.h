@@ -52,6 +52,8 @@ class Policy {
   // Takes the figures by slot. Those of processor time and traffic are sums since any moment.
   void on_slots(Result<std::vector<Load>> counters, Instant now);
   void on_move_failed(Bytes why);
+  // Tells that the platform cannot go on until a person has acted.
+  void on_blocked(Bytes why);
 
   const std::optional<Stuck>& stuck() const { return stuck_; }
   const std::optional<Sizer::Need>& need() const { return need_; }

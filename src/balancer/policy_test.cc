@@ -97,7 +97,7 @@ class Cluster {
   std::vector<Load> slots = std::vector<Load>(kSlots);
   std::vector<std::size_t> owners = std::vector<std::size_t>(kSlots);
   double memory_limit = 4000 * kMegabyte, moved_bytes = 0;
-  std::string obstacle;
+  std::string obstacle, refusal;
   bool loses_moves = false;
   std::optional<Policy> policy;
 
@@ -145,6 +145,7 @@ class Cluster {
     const Policy::Actions actions = policy->look(sample);
     if (actions.reads_slots) fold_counters(), policy->on_slots(counters_, now_);
     if (actions.move) begin(*actions.move);
+    if (actions.shards && !refusal.empty()) return policy->on_blocked(refusal);
     if (actions.shards) count_ = static_cast<std::size_t>(*actions.shards), divide();
   }
 
@@ -334,6 +335,16 @@ TEST(BalancerPolicy, adds_and_removes_shards_within_the_range) {
   EXPECT_EQ(cluster.shard_count(), 5U);
   cluster.run(4 * 3600s, 10s);
   EXPECT_EQ(cluster.shard_count(), 3U);
+}
+
+TEST(BalancerPolicy, ends_a_decision_that_the_platform_refuses) {
+  Cluster cluster(3, {.mode = Mode::load, .shards_min = 3, .shards_max = 5});
+  for (std::size_t shard = 0; shard < 3; ++shard) cluster.scale(shard, Measure::processor, 2.5);
+  cluster.refusal = "There is no room.";
+  cluster.run(300s, 10s);
+  ASSERT_EQ(cluster.decisions().size(), 1U);
+  EXPECT_EQ(cluster.decisions()[0].state, State::stopped);
+  EXPECT_EQ(cluster.decisions()[0].effect, cluster.refusal);
 }
 
 TEST(BalancerPolicy, says_when_the_memory_will_be_full) {

@@ -46,7 +46,7 @@ Result<> begin_move(const Scene& scene, const operations::SlotMove& move) {
 
 }  // namespace
 
-std::optional<int> keep_balance(Scene& scene, bool is_occupied) {
+std::optional<int> keep_balance(Scene& scene, std::span<const deploy::Step> steps) {
   const balancer::Settings& settings = scene.description.balance;
   std::optional<Balancer>& balancer = scene.tools.balancer;
   if (balancer && balancer->settings() != settings) balancer.reset();
@@ -56,8 +56,10 @@ std::optional<int> keep_balance(Scene& scene, bool is_occupied) {
   for (const Seen& member : scene.view.members)
     if (const deploy::Export* const failed = deploy::recently_failed_export(member))
       balancer->on_move_failed(failed->message + ".");
+  for (const deploy::Step& step : steps)
+    if (step.kind == deploy::Step::Kind::blocked) balancer->on_blocked(step.text);
   Env& env = scene.tools.env;
-  const Balancer::Actions actions = balancer->look(deploy::survey_of(scene.view), is_occupied,
+  const Balancer::Actions actions = balancer->look(deploy::survey_of(scene.view), !steps.empty(),
                                                    scene.tools.wire.now(), env.unix_ms());
   if (!actions.questions.empty()) {
     const std::vector<resp::Value> replies = ask_members(scene, actions.questions);

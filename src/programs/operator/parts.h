@@ -65,7 +65,8 @@ Result<NextStep> bring_first_data(Scene& scene);  // for settled members
 Result<NextStep> keep_backup_destination(Scene& scene);
 
 // balancing.cc: the key `balance`. Returns the number of shards, if that is to change.
-std::optional<int> keep_balance(Scene& scene, bool is_occupied);
+// `steps` are those that the other parts have taken in this pass.
+std::optional<int> keep_balance(Scene& scene, std::span<const deploy::Step> steps);
 
 // requests.cc: the key `requests`.
 Result<NextStep> switch_over(Scene& scene);  // for settled members

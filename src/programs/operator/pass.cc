@@ -193,7 +193,7 @@ class Pass {
       add_outcome(outcome);
     if (!scene.description.is_hibernating) add_outcome(request_backup(scene));
     if (steps_.empty()) add_step(try_service(scene));
-    const std::optional<int> shards = keep_balance(scene, !steps_.empty());
+    const std::optional<int> shards = keep_balance(scene, steps_);
     if (!shards) return {};
     record.shards = *shards;
     add_step(make_step(Step::Kind::send, "Changing the number of shards to {}.", *shards));
