@@ -159,7 +159,7 @@ class DiskPlay {
   }
 
   void crash(CrashKind kind) {
-    if (rng_.chance(0.3)) await_commit();
+    if (rng_.chance(0.5)) await_commit();
     is_open_ = false;
     if (rng_.chance(0.5))
       world_.crash_midway(node_, kind);

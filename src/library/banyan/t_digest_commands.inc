@@ -1,5 +1,5 @@
-// The commands for t-digests, which are included like those of commands.inc. The estimates of an
-// empty t-digest are NaN.
+// This file has the commands for t-digests, and is included in the same way as commands.inc. The
+// estimates of an empty t-digest are NaN.
 
 R<bool> tdigest_create(Word key, const Words& options = {}) {
   return go<bool>({"TDIGEST.CREATE", key}, options);

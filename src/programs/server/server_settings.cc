@@ -69,7 +69,7 @@ void Server::apply_limits() {
   for (const auto& worker : workers_) {
     worker->dispatcher().stats().count_slots(counts_slots ? dispatch::kClusterSlots : 0);
     commands::Context& context = worker->dispatcher().context();
-    // Only this part of the limits comes from the settings.
+    // The settings provide the sizes of the encodings. The other limits are set separately.
     static_cast<config::Encodings&>(context.limits) = s.encodings;
     context.limits.table_secret = keyspace_.secret();
     context.time_series = s.time_series;
