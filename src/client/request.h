@@ -61,6 +61,8 @@ struct Command {
   // Answer::renew() returns true.
   bool is_resumable = false;
   bool has_cursor = false;  // see Answer::note_process()
+  // The commands after the first only ask about it, and are harmless if it has been refused.
+  bool has_questions = false;
   Duration timeout = 10s;
 };
 

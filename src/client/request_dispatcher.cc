@@ -27,7 +27,12 @@ bool can_take(const Server& server, const Request& request) {
 
 // Returns the error reply that may require a retry elsewhere, or an empty string.
 Bytes refusal_of(const Command& command, Bytes replies) {
-  if (!command.is_transaction) return replies[0] == '-' && command.replies == 1 ? replies : Bytes();
+  if (!command.is_transaction) {
+    if (replies[0] != '-') [[likely]]
+      return {};
+    if (command.replies == 1) return replies;
+    return command.has_questions ? replies.substr(0, replies.find('\n') + 1) : Bytes();
+  }
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
   return replies.starts_with('-') ? replies.substr(0, replies.find('\n') + 1) : Bytes();
 }
@@ -68,6 +73,13 @@ RequestTicket RequestDispatcher::start(Command&& command, Answer& answer) {
   return start_at(nullptr, std::move(command), answer);
 }
 
+RequestTicket RequestDispatcher::start_after(Duration pause, Command&& command, Answer& answer) {
+  CHECK(command.is_readonly && command.session == SessionId::none);
+  Request& request = admit(nullptr, std::move(command), answer);
+  parked_.park(request, pause);
+  return {&request, request.number};
+}
+
 void RequestDispatcher::ask(Duration timeout, Server& server, const std::vector<Words>& commands,
                             Asker::OnAnswers on_answers, bool has_own_link) {
   ++questions_;
@@ -82,12 +94,18 @@ void RequestDispatcher::ask(Duration timeout, Server& server, const std::vector<
   servers_.flush();
 }
 
-RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answer& answer) {
+[[gnu::always_inline]] inline Request& RequestDispatcher::admit(Server* only, Command&& command,
+                                                                Answer& answer) {
   Request& request = requests_.acquire(*this, std::move(command), answer);
   request.only = only;
   request.spans_sites = false;
   request.deadline = loop_.now() + request.command.timeout;
   deadline_.ring_by(request.deadline);
+  return request;
+}
+
+RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answer& answer) {
+  Request& request = admit(only, std::move(command), answer);
   dispatch(request);
   return {&request, request.number};
 }

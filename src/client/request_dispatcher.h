@@ -61,6 +61,7 @@ class RequestDispatcher final : private RequestOwner {
   RequestDispatcher& operator=(const RequestDispatcher&) = delete;
 
   // These implement the Router's methods of the same names.
+  RequestTicket start_after(Duration pause, Command&& command, Answer& answer);
   RequestTicket start(Command&& command, Answer& answer);
   void cancel(RequestTicket ticket);
   void interrupt(RequestTicket ticket);
@@ -88,6 +89,7 @@ class RequestDispatcher final : private RequestOwner {
   static constexpr Duration kFirstPause = 10ms;
   static std::string name_of(const Server& server);
 
+  inline Request& admit(Server* only, Command&& command, Answer& answer);
   RequestTicket start_at(Server* only, Command&& command, Answer& answer);
   void dispatch(Request& request);
   void dispatch_after_loss(Request& request, Server& server);

@@ -75,6 +75,10 @@ class Router final : private Server::Owner, private TopologyOwner {
   Ticket start(Command command, Answer& answer) {
     return dispatcher_.start(std::move(command), answer);
   }
+  // The same for a command that only reads and has no session. The pause counts toward its timeout.
+  Ticket start_after(Duration pause, Command command, Answer& answer) {
+    return dispatcher_.start_after(pause, std::move(command), answer);
+  }
   // Stops waiting for the command, so that its Answer is never called. This has no effect if the
   // command has already ended.
   void cancel(Ticket ticket) { dispatcher_.cancel(ticket); }

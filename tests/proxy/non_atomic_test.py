@@ -233,9 +233,24 @@ def test_a_rename_does_not_delete_a_write_that_came_in_between(nodes: Nodes):
         second.call("CLIENT", "UNPAUSE")
         return client.read_reply().plain(), *(client.call("LRANGE", key, 0, -1) for key in (A, B))
 
-    assert interrupted("RENAME") == ("OK", [], [b"old", b"new"])
-    error, *lists = interrupted("RENAMENX")
-    assert str(error).startswith("UNCERTAIN") and lists == [[b"old", b"new"], [b"old"]]
+    for name in ("RENAME", "RENAMENX"):
+        error, *lists = interrupted(name)
+        assert str(error).startswith("UNCERTAIN") and lists == [[b"old", b"new"], [b"old"]]
+
+
+def test_a_rename_follows_a_slot_that_moves_key_by_key(nodes: Nodes):
+    proxy, first, second = two_shards(nodes)
+    second.call("CLUSTER", "SETSLOT", slot_of(A), "IMPORTING", my_id(first))
+    first.call("CLUSTER", "SETSLOT", slot_of(A), "MIGRATING", my_id(second))
+    client = proxy.client()
+    assert client.pipeline([("SET", B, "x"), ("RENAME", B, A), ("GET", A)]) == ["OK", "OK", b"x"]
+
+    client.send("RENAME", A, B)
+    wait_until(lambda: calls(first, "discard") > 20, "the rename waits for the slot")
+    for server in (second, first):
+        server.call("CLUSTER", "SETSLOT", slot_of(A), "NODE", my_id(second))
+    assert client.read_reply().plain() == "OK"
+    assert client.pipeline([("GET", A), ("GET", B)]) == [None, b"x"]
 
 
 def test_a_rename_keeps_its_source_until_a_replica_has_the_copy(nodes: Nodes):

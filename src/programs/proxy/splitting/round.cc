@@ -28,13 +28,15 @@ Round::~Round() {
   for (const Part& part : parts_) router_.cancel(part.ticket);
 }
 
-client::Router::Ticket Round::start(std::vector<client::Command> commands, OnEnd on_end) {
+client::Router::Ticket Round::start(std::vector<client::Command> commands, OnEnd on_end,
+                                    Duration pause) {
   CHECK(parts_.empty() && !commands.empty());
   on_end_ = std::move(on_end);
   unfinished_ = commands.size();
   for (client::Command& command : commands) {
     Part& part = parts_.emplace_back(*this);
-    part.ticket = router_.start(std::move(command), part);
+    part.ticket = pause > 0us ? router_.start_after(pause, std::move(command), part)
+                              : router_.start(std::move(command), part);
   }
   return parts_.front().ticket;
 }

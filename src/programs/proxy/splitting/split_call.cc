@@ -66,12 +66,12 @@ Duration SplitCall::time_left() const {
   return std::max(deadline_ - router_.now(), std::min<Duration>(options_.timeout, 1s));
 }
 
-void SplitCall::run(std::vector<client::Command> commands, Round::OnEnd on_end) {
+void SplitCall::run(std::vector<client::Command> commands, Round::OnEnd on_end, Duration pause) {
   for (client::Command& command : commands) {
-    command.timeout = time_left();
+    command.timeout = pause + time_left();
     command.blocks |= shares_connections_ && command.bytes.size() >= kLargeRequest;
   }
-  round_.start(std::move(commands), std::move(on_end));
+  round_.start(std::move(commands), std::move(on_end), pause);
 }
 
 void SplitCall::run(client::Command command, std::move_only_function<void(const Outcome&)> on_end) {

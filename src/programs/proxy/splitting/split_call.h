@@ -33,6 +33,7 @@ class SplitCall {
   client::Router& router() const { return router_; }
   int protocol() const { return protocol_; }
   bool is_awaited() const { return pending_.is_awaited(); }
+  bool is_overdue() const { return router_.now() >= deadline_; }
   // Returns the timeout that the next round gets.
   Duration time_left() const;
   // Returns a command that is routed like a request of the client.
@@ -45,7 +46,7 @@ class SplitCall {
   // user who may not run MULTI, the commands do run, as they would in any pipelined transaction.
   client::Command make_rehearsal(client::Place place, Bytes commands, std::uint32_t count) const;
 
-  void run(std::vector<client::Command> commands, Round::OnEnd on_end);
+  void run(std::vector<client::Command> commands, Round::OnEnd on_end, Duration pause = {});
   void run(client::Command command, std::move_only_function<void(const Outcome&)> on_end);
 
   void reply(Bytes encoded);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hash.h"
 #include "client/refusal.h"
 #include "programs/proxy/core/reply_text.h"
 #include "programs/proxy/splitting/split_call.h"
@@ -23,7 +24,7 @@ class SplitRename final : public SplitCall {
 
   // The command names one key twice, because it must be valid in one slot. That also makes it
   // harmless if it does run, for a user who may not run MULTI.
-  void rehearse() {
+  void rehearse(Duration pause = {}) {
     const std::string& key = is_copy() ? target_ : source_;
     std::vector<client::Command> commands;
     commands.push_back(
@@ -32,15 +33,18 @@ class SplitRename final : public SplitCall {
       commands.push_back({.bytes = resp::encode_command({"BANYAN.CUSTODY", "COPIED", "0", "0"}),
                           .place = router().place_of(target_),
                           .is_readonly = true});
-    run(std::move(commands), [this](const Outcomes& outcomes) {
-      if (outcomes[0].is_bad() && !is_only_discard_refused(outcomes[0]))
-        return give_up(outcomes[0]);
-      is_copy() ? dump() : on_offer(outcomes[1]);
-    });
+    run(
+        std::move(commands),
+        [this](const Outcomes& outcomes) {
+          if (outcomes[0].is_bad() && !is_only_discard_refused(outcomes[0]))
+            return give_up(outcomes[0]);
+          is_copy() ? dump() : on_offer(outcomes[1]);
+        },
+        pause);
   }
 
  private:
-  static constexpr unsigned kWatchesMax = 16, kCopiesMax = 4;
+  static constexpr Duration kPause = 20ms;
 
   bool is_copy() const { return name_ == "copy"; }
 
@@ -55,7 +59,8 @@ class SplitRename final : public SplitCall {
     watch();
   }
 
-  // A connection with a watch is not redirected or replaced by the Router.
+  // A connection with a watch is not redirected or replaced by the Router. A key that has
+  // already left a migrating slot can therefore be watched only when the whole slot has moved.
   void watch() {
     client::Command command = make({"WATCH", source_});
     command.may_write = false;
@@ -64,10 +69,13 @@ class SplitRename final : public SplitCall {
       watch_.confirm_watch();
       if (!outcome.is_bad()) return dump();
       watch_.close_watch(router());
-      if (!is_passing(outcome)) return give_up(outcome);
-      if (++watches_ < kWatchesMax) return watch();
-      give_up({.failure = {{Error(Errc::closed, outcome.describe()), false}}});
+      is_passing(outcome) ? begin_again(outcome) : give_up(outcome);
     });
+  }
+
+  void begin_again(const Outcome& cause) {
+    if (!is_overdue()) return rehearse(kPause);
+    give_up({.failure = {{Error(Errc::closed, cause.describe()), false}}});
   }
 
   void dump() {
@@ -81,13 +89,18 @@ class SplitRename final : public SplitCall {
       if (both.is_bad()) return give_up(both);
       Bytes value = both.replies;
       const Bytes expiry = client::take_reply(value);
+      if (copied_) return *copied_ == digest(expiry, value) ? delete_source() : leave_changed();
       if (value.starts_with('$') && !is_null_reply(value)) return restore(expiry, value);
-      if (copies_ > 0) return leave_both("the source was deleted meanwhile");
       reply(is_copy() ? ":0\r\n" : "-ERR no such key\r\n");
     });
   }
 
-  // Both arguments are encoded replies.
+  static std::uint64_t digest(Bytes expiry, Bytes value) {
+    return hash_bytes(value, {hash_bytes(expiry, {1, 2}), 3});
+  }
+
+  // Both arguments are encoded replies. The destination is written only once, because other clients
+  // may use it from then on.
   void restore(Bytes expiry, Bytes value) {
     const Bytes time = expiry.starts_with(":-") ? "0" : expiry.substr(1, expiry.size() - 3);
     const Bytes payload = after_header(value.substr(0, value.size() - 2));
@@ -98,12 +111,12 @@ class SplitRename final : public SplitCall {
       const std::string wait = std::to_string(time_left() * 4 / 5 / 1ms);
       resp::append_command(command.bytes, {"BANYAN.CUSTODY", "SECURED", wait});
       command.replies = 2;
-      command.blocks = true;
+      command.blocks = command.has_questions = true;
     }
-    run(std::move(command), [this](const Outcome& outcome) {
+    run(std::move(command), [this, sent = digest(expiry, value)](const Outcome& outcome) {
       if (outcome.replies.starts_with("-BUSYKEY")) return reply(":0\r\n");
-      if (outcome.failure && copies_ == 0) return report(outcome);
-      if (outcome.replies.starts_with("+OK")) ++copies_;
+      if (outcome.failure) return report(outcome);
+      if (outcome.replies.starts_with("+OK")) copied_ = sent;
       if (outcome.is_bad()) return give_up(outcome);
       is_copy() ? reply(":1\r\n") : delete_source();
     });
@@ -117,11 +130,9 @@ class SplitRename final : public SplitCall {
       if (outcome.is_bad() &&
           (!is_passing(outcome) || (outcome.failure && outcome.failure->may_have_run)))
         return give_up(outcome);
-      if (!outcome.is_bad() && !is_null_reply(client::last_reply(outcome.replies)))
-        return reply(replaces_ ? kOkReply : ":1\r\n");
-      // RENAMENX must not replace a destination that another client may have written by now.
-      if (replaces_ && copies_ < kCopiesMax) return watch();
-      leave_both("the source has changed meanwhile, and was kept");
+      if (outcome.is_bad()) return begin_again(outcome);
+      is_null_reply(client::last_reply(outcome.replies)) ? leave_changed()
+                                                         : reply(replaces_ ? kOkReply : ":1\r\n");
     });
   }
 
@@ -134,9 +145,10 @@ class SplitRename final : public SplitCall {
 
   // Before the first RESTORE, nothing has been changed.
   void give_up(const Outcome& bad) {
-    if (copies_ > 0) return leave_both(bad.describe());
+    if (copied_) return leave_both(bad.describe());
     bad.failure ? report({.failure = {{bad.failure->error, false}}}) : report(bad);
   }
+  void leave_changed() { leave_both("the source has changed meanwhile, and was kept"); }
   void leave_both(const std::string& reason) {
     report_partial("the destination was written, but the rename did not finish: " + reason);
   }
@@ -147,8 +159,7 @@ class SplitRename final : public SplitCall {
   const bool replaces_;
   TransactionState watch_;
   bool asks_custody_ = false;
-  unsigned watches_ = 0;  // that have failed
-  unsigned copies_ = 0;   // how often the destination has been written
+  std::optional<std::uint64_t> copied_;  // the digest of what the destination has been given
 };
 
 }  // namespace
