@@ -88,7 +88,10 @@ void Policy::on_slots(Result<std::vector<Load>> counters, Instant now) {
 }
 
 void Policy::on_move_failed(Bytes why) {
-  if (plan_ && plan_->is_moving) stop(fmt::format("A move has failed: {}", why));
+  if (!plan_ || !plan_->is_moving) return;
+  stuck_ = {layout_[plan_->moves[plan_->next].from].name, plan_->measure,
+            fmt::format("A move has not succeeded: {}", why)};
+  stop(stuck_->why);
 }
 
 void Policy::on_blocked(Bytes why) {
@@ -254,8 +257,6 @@ Policy::Actions Policy::continue_plan(const Sample& sample) {
   const Move& move = plan_->moves[plan_->next];
   const Shard &source = sample.shards[move.from], &target = sample.shards[move.to];
   if (!has_room(target, move.bytes)) return stop(target.name + " has no room any more."), Actions();
-  for (const auto& [first, last] : move.slots)
-    for (int slot = first; slot <= last; ++slot) moved_at_[slot] = sample.now;
   plan_->is_moving = true;
   plan_->progressed = sample.now;
   activity_ = fmt::format("Moving {} from {} to {}.", counted(count_slots(move.slots), "slot"),
@@ -274,6 +275,8 @@ bool Policy::await_move(const Sample& sample) {
       stop(fmt::format("A move has ended, but {} is not the primary of its slots.", target.name));
     return false;
   }
+  for (const auto& [first, last] : move.slots)
+    for (int slot = first; slot <= last; ++slot) moved_at_[slot] = sample.now;
   target.slots.append_range(move.slots);
   target.slots = operations::join_slots(std::move(target.slots));
   source.slots = operations::slots_without(source.slots, move.slots);

@@ -269,6 +269,24 @@ TEST(BalancerPolicy, does_not_report_a_move_whose_slots_have_not_arrived) {
   EXPECT_EQ(cluster.decisions().at(0).state, State::stopped);
 }
 
+TEST(BalancerPolicy, names_the_cause_of_a_failed_move_and_plans_it_again) {
+  Cluster cluster(3);
+  cluster.scale(0, Measure::processor, 3);
+  cluster.loses_moves = true;
+  while (!cluster.is_moving()) cluster.run(1s);
+  cluster.policy->on_move_failed("NOPERM");
+  ASSERT_TRUE(cluster.policy->stuck());
+  EXPECT_TRUE(cluster.policy->stuck()->why.ends_with("NOPERM"));
+  cluster.run(60s);
+  cluster.loses_moves = false;
+  cluster.moved_bytes = 0;
+  const double necessary = cluster.necessary_bytes(Measure::processor);
+  cluster.run(600s);
+  EXPECT_LT(cluster.peak(Measure::processor), kSkew);
+  EXPECT_LE(cluster.moved_bytes, 2 * necessary);
+  EXPECT_FALSE(cluster.policy->stuck());
+}
+
 TEST(BalancerPolicy, a_dry_run_only_lists_its_last_proposal) {
   Cluster cluster(3, {.mode = Mode::dry_run});
   cluster.scale(0, Measure::processor, 3);
