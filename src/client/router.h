@@ -72,12 +72,10 @@ class Router final : private Server::Owner, private TopologyOwner {
   // Returns an empty string for the next command, which reuses the buffer of an earlier one.
   std::string take_buffer() { return requests_.take_buffer(); }
   // The command is written by the next flush(), or when the connection to its server opens.
-  Ticket start(Command command, Answer& answer) {
-    return dispatcher_.start(std::move(command), answer);
-  }
-  // The same for a command that only reads and has no session. The pause counts toward its timeout.
-  Ticket start_after(Duration pause, Command command, Answer& answer) {
-    return dispatcher_.start_after(pause, std::move(command), answer);
+  // Only a command that reads and has no session may have a pause, which counts toward its timeout.
+  Ticket start(Command command, Answer& answer, Duration pause = {}) {
+    return pause == Duration{} ? dispatcher_.start(std::move(command), answer)
+                               : dispatcher_.start_after(pause, std::move(command), answer);
   }
   // Stops waiting for the command, so that its Answer is never called. This has no effect if the
   // command has already ended.

@@ -82,8 +82,8 @@ def test_the_balancer_rests_while_a_replica_is_down(nodes: Nodes):
     *servers, replica = start_full_shard(nodes, replicas=1)
     replica.stop(signal.SIGKILL)
     page = start_balancer(nodes, servers[0])
-    wait_until(lambda: report(page)["activity"] == f"Resting. {replica.address} does not answer, or refuses the login.",
-               lambda: str(report(page)), 30)
+    resting = f"Resting. {replica.address} does not answer, or refuses the login."
+    wait_until(lambda: report(page)["activity"] == resting, lambda: str(report(page)), 30)
     assert report(page)["decisions"] == []
     replica.start()
     wait_decision(page, "done")

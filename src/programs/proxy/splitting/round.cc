@@ -35,8 +35,7 @@ client::Router::Ticket Round::start(std::vector<client::Command> commands, OnEnd
   unfinished_ = commands.size();
   for (client::Command& command : commands) {
     Part& part = parts_.emplace_back(*this);
-    part.ticket = pause > 0us ? router_.start_after(pause, std::move(command), part)
-                              : router_.start(std::move(command), part);
+    part.ticket = router_.start(std::move(command), part, pause);
   }
   return parts_.front().ticket;
 }

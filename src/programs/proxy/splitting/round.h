@@ -46,7 +46,7 @@ class Round {
   Round& operator=(const Round&) = delete;
 
   // Requires at least one command, and that no round is in progress. The outcomes have the order of
-  // the commands. Returns the ticket of the first command. For a pause, see Router::start_after().
+  // the commands. Returns the ticket of the first command. For a pause, see Router::start().
   client::Router::Ticket start(std::vector<client::Command> commands, OnEnd on_end,
                                Duration pause = {});
 
