@@ -114,7 +114,7 @@ banyan_folder(protocols/storage log config base)
 banyan_folder(node index dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
   resp config net os base
   BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server"
-  "search search/commands")
+  "search search/commands" disk)
 target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto zstd)
 banyan_folder(changes search client replication migration persist json resp base BATCHES ". sources")
 banyan_folder(proxy_settings client base)

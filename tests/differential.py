@@ -30,7 +30,7 @@ sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from devkit import crashes
 from devkit.common import Tally, failure, say
-from lib import own_network, peers
+from lib import data_disk, own_network, peers
 from lib.compare import PARTS_FROM, agree, plain
 from lib.digest import first_difference
 from lib.followers import Follower, Twin
@@ -398,7 +398,8 @@ def common_commands(ours: Client, theirs: Client, families: list[str]) -> list[C
 def start_servers(nodes: Nodes, options: argparse.Namespace) -> tuple[Node, Node, list[Follower]]:
     settings, peer = options.settings, options.peer
     if not peer and not options.twin:
-        return nodes.banyan(**settings), nodes.redis(**settings), []
+        disk = data_disk.EAGER if options.on_disk else {}
+        return nodes.banyan(**settings, **disk), nodes.redis(**settings), []
     if peer and not peers.server(peer).exists():
         raise Skip(f"the peer {peer} is not installed; ./dev setup installs it")
     settings = {**settings, "repl-diskless-sync-delay": 0}
@@ -440,6 +441,8 @@ def main() -> int:
                            help="the reference is Redis 8.8 or Valkey 9.1, not redis-server")
     arguments.add_argument("--twin", type=Path, metavar="PROGRAM",
                            help="the reference is this banyan-server, such as one for ARM")
+    arguments.add_argument("--on-disk", action="store_true",
+                           help="our server moves all values to disk before each command")
     arguments.add_argument("--server", help="our server program")
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     options = arguments.parse_args()

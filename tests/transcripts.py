@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the transcripts tests/commands/*.test against our server with one and four workers and
-against a reference server, and through banyan-proxy. Each file gets a new server.
-Format: docs/internals/testing/transcripts.md."""
+"""Runs the transcripts tests/commands/*.test against our server with one and four workers and with
+all values on disk, against a reference server, and through banyan-proxy. Each file gets a new
+server. Format: docs/internals/testing/transcripts.md."""
 import argparse
 import os
 import re
@@ -18,7 +18,7 @@ sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from devkit import crashes
 from devkit.common import CPUS, Stopwatch, Tally, failure, say, verdict
-from lib import own_network, through_proxy, transcript
+from lib import data_disk, own_network, through_proxy, transcript
 from lib.cluster import make_cluster
 from lib.nodes import Node, Nodes, redis_path, server_path
 from lib.proxy import proxy_path, start_proxy, url_of
@@ -316,6 +316,7 @@ def all_targets(ours: str) -> list[Target]:
     found = []
     if Path(ours).exists():
         found += [Target(f"banyan-{count}", "banyan", ours, {"threads": count}) for count in (1, 4)]
+        found.append(Target("disk", "banyan", ours, {"threads": 2, **data_disk.EAGER}))
         if proxy_path().exists():
             found += [Target(f"proxy-{behind}", "banyan", ours, behind=behind)
                       for behind in ("server", "ring", "cluster")]

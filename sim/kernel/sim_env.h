@@ -78,6 +78,7 @@ class SimEnv final : public Env, public HostServices {
   void stop(int exit_code) override;
 
  private:
+  bool has_real_time() const override { return false; }
   void run_handler(Signal signal);
   void end_program(std::int64_t process, ProgramEnd end);
 

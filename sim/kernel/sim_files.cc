@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "base/check.h"
+
 namespace banyan::sim {
 namespace {
 
@@ -61,6 +63,23 @@ class SimFile final : public File {
   std::uint64_t position_ = 0;
 };
 
+// Nothing of it outlasts its process, so it needs no place on the simulated disk.
+class SimScratchFile final : public ScratchFile {
+ public:
+  Result<> write_at(std::uint64_t offset, std::span<const Block> blocks) override {
+    bytes_.resize(std::max(bytes_.size(), offset));
+    bytes_.replace(offset, blocks.size_bytes(), blocks.front().bytes, blocks.size_bytes());
+    return {};
+  }
+  Result<> read_at(std::uint64_t offset, std::span<char> to) override {
+    CHECK(bytes_.copy(to.data(), to.size(), offset) == to.size());
+    return {};
+  }
+
+ private:
+  std::string bytes_;
+};
+
 std::unexpected<Error> no_longer_there() {
   return fail(Errc::io, std::generic_category().message(EIO));
 }
@@ -104,6 +123,11 @@ Result<std::unique_ptr<File>> SimFiles::open_update(const std::string& path) {
   if (!process_->may_act()) return no_longer_there();
   TRY(InodePtr inode, disk_.open(normal(path)));
   return std::make_unique<SimFile>(disk_, std::move(inode), process_, SimFile::Mode::write);
+}
+
+Result<std::unique_ptr<ScratchFile>> SimFiles::create_scratch(const std::string& /*directory*/,
+                                                              std::uint64_t /*expected_bytes*/) {
+  return std::make_unique<SimScratchFile>();
 }
 
 bool SimFiles::exists(const std::string& path) { return disk_.exists(normal(path)); }

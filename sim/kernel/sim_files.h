@@ -19,6 +19,8 @@ class SimFiles final : public Files {
   Result<std::unique_ptr<File>> create(const std::string& path) override;
   Result<std::unique_ptr<File>> open_append(const std::string& path) override;
   Result<std::unique_ptr<File>> open_update(const std::string& path) override;
+  Result<std::unique_ptr<ScratchFile>> create_scratch(const std::string& directory,
+                                                      std::uint64_t expected_bytes) override;
   bool exists(const std::string& path) override;
   Result<> rename(const std::string& from, const std::string& to) override;
   Result<> remove(const std::string& path) override;

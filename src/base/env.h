@@ -148,6 +148,14 @@ class Loop {
   // and for freeing large memory. Works of one loop run one at a time, in order. Any thread.
   virtual void offload(Task work, Task done) = 0;
 
+  // Reads a range of a file without blocking. The file and `to` must last until `done` has run. If
+  // `done` gets false, which may happen inside this call, the caller must use read_at() instead.
+  using OnRead = std::move_only_function<void(bool is_read)>;
+  virtual void start_read(ScratchFile& /*file*/, std::uint64_t /*offset*/, std::span<char> /*to*/,
+                          OnRead done) {
+    done(false);
+  }
+
   // Called once a turn, after all events and before waiting. Returns true when it has more to do at
   // once: then the loop polls without waiting. One hook per loop.
   virtual void set_turn_hook(std::move_only_function<bool()> hook) = 0;
@@ -213,6 +221,10 @@ class Env {
   // A new loop on a thread of its own, now or when run() begins.
   virtual Loop& start_worker(const std::string& name) = 0;
   virtual bool has_threads() const = 0;
+  // Runs `work`, which waits for a disk, on one of many background threads. Any thread.
+  virtual void run_blocking(Task work) { main_loop().offload(std::move(work), {}); }
+  // In a simulation this is false, and the processor's tick counter must not show in a reply.
+  virtual bool has_real_time() const { return true; }
   virtual unsigned cpu_count() const = 0;  // that this process may use
 
   virtual Files& files() = 0;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,27 @@ class File {
   virtual Result<> seek(std::uint64_t position) = 0;
 };
 
+// A file without a name, which ends with this object or with the process. It is never synced.
+// Several threads may use it at once.
+class ScratchFile {
+ public:
+  static constexpr std::size_t kBlockBytes = 4096;
+  struct alignas(kBlockBytes) Block {
+    char bytes[kBlockBytes];
+  };
+  static constexpr std::size_t blocks_for(std::size_t bytes) {
+    return (bytes + kBlockBytes - 1) / kBlockBytes;
+  }
+
+  virtual ~ScratchFile() = default;
+  // The offset must be a multiple of kBlockBytes.
+  virtual Result<> write_at(std::uint64_t offset, std::span<const Block> blocks) = 0;
+  // Reads any range of what has been written.
+  virtual Result<> read_at(std::uint64_t offset, std::span<char> to) = 0;
+  // For Loop::start_read(). It is -1 unless the file is open for direct I/O.
+  virtual int direct_descriptor() const { return -1; }
+};
+
 struct DiskSpace {
   std::uint64_t size = 0, free = 0;
 };
@@ -40,6 +62,10 @@ class Files {
   virtual Result<std::unique_ptr<File>> open_update(const std::string&) { return fail(Errc::io); }
   // Locks the file. Fails with ErrorKind::lock_is_held while another process has the lock.
   virtual Result<std::unique_ptr<File>> lock(const std::string& path) { return create(path); }
+  virtual Result<std::unique_ptr<ScratchFile>> create_scratch(const std::string& /*directory*/,
+                                                              std::uint64_t /*expected_bytes*/) {
+    return fail(Errc::io);
+  }
   virtual bool exists(const std::string& path) = 0;
   virtual Result<UnixMs> modified(const std::string&) { return fail(Errc::io); }  // last written
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;    // replaces

@@ -30,4 +30,13 @@ void end_for_memory(std::size_t bytes_asked) {
   std::abort();
 }
 
+void end_for_lost_data(const std::string& text) {
+  if (panic_handler.on_lost_data != nullptr) {
+    panic_handler.on_lost_data(text);
+  } else {
+    std::fprintf(stderr, "%s\n", text.c_str());
+  }
+  std::_Exit(1);
+}
+
 }  // namespace banyan

@@ -109,6 +109,8 @@ struct OwnKey {
 };
 
 class SiteRules;
+struct ColdCopies;  // cold_values.h
+struct FetchedValues;
 
 struct Context {
   store::Keyspace& keyspace;
@@ -151,6 +153,8 @@ struct Context {
   const SiteRules* site = nullptr;
   std::shared_ptr<documents::Parser> json_parser = {};  // null until a command needs it
   config::TimeSeries time_series = {};
+  const FetchedValues* fetched = nullptr;        // for the client whose commands are running
+  std::shared_ptr<ColdCopies> cold_copies = {};  // null unless the last command has made some
 
   bool removes_expired() const { return expiry <= ExpiryMode::remove_locally; }
 

@@ -1,5 +1,6 @@
 #include "commands/database.h"
 
+#include "commands/cold_values.h"
 #include "commands/lfu.h"
 #include "data/values/hash_value.h"
 
@@ -32,15 +33,21 @@ void Database::tell_fields(Bytes key, Bytes event, std::span<const Bytes> words,
   return slot;
 }
 
+[[gnu::always_inline]] inline void Database::note_use(Entry& entry) {
+  if (!context_.touch) return;
+  context_.lrm ? entry.set_age(0) : touch(entry, context_);
+}
+
 const Entry* Database::peek(const Key& key) {
   const Table::Slot slot = live_slot(context_.keyspace.table(number_, key), key);
-  return slot ? slot.entry() : nullptr;
+  if (!slot) return nullptr;
+  return slot.entry()->is_cold() ? copy_of_cold(context_, *slot.entry()) : slot.entry();
 }
 
 const Entry* Database::look(const Key& key) {
-  const Entry* entry = peek(key);
-  entry != nullptr ? void(++context_.counters.hits) : count_miss(key);
-  return entry;
+  const Table::Slot slot = live_slot(context_.keyspace.table(number_, key), key);
+  slot ? void(++context_.counters.hits) : count_miss(key);
+  return slot ? slot.entry() : nullptr;
 }
 
 const Entry* Database::find(const Key& key) {
@@ -51,7 +58,9 @@ const Entry* Database::find(const Key& key) {
   }
   ++context_.counters.hits;
   Entry* entry = slot.entry();
-  if (context_.touch && !context_.lrm) touch(*entry, context_);
+  note_use(*entry);
+  if (entry->is_cold()) [[unlikely]]
+    return copy_of_cold(context_, *entry);
   return entry;
 }
 
@@ -61,13 +70,22 @@ Result<const Entry*> Database::find(const Key& key, values::Type type) {
   return entry;
 }
 
-[[gnu::always_inline]] inline Database::Place Database::place_hot(const Key& key) {
+[[gnu::always_inline]] inline Database::Place Database::locate_hot(const Key& key) {
   Table& table = context_.keyspace.table(number_, key);
   const Table::Slot slot = live_slot(table, key);
   if (!slot) return {};
-  if (context_.touch && !context_.lrm) touch(*slot.entry(), context_);
+  note_use(*slot.entry());
   return {&table, slot};
 }
+
+[[gnu::always_inline]] inline Database::Place Database::place_hot(const Key& key) {
+  const Place found = locate_hot(key);
+  if (found && found.entry()->is_cold()) [[unlikely]]
+    bring_back(context_, *found.table, found.slot);
+  return found;
+}
+
+Database::Place Database::locate(const Key& key) { return locate_hot(key); }
 
 Database::Place Database::place(const Key& key) { return place_hot(key); }
 
@@ -90,6 +108,7 @@ Result<Entry*> Database::open(const Key& key, values::Type type) {
 }
 
 void Database::insert(const Key& key, Entry* entry) {
+  DCHECK(!entry->is_cold());  // an index may need its value under the new name
   entry->set_access(initial_access(context_));
   note_own_expiry(key.text, entry->expiry());
   context_.keyspace.table_to_fill(number_, key).insert(entry, key.hash);
@@ -97,7 +116,7 @@ void Database::insert(const Key& key, Entry* entry) {
 }
 
 void Database::put(const Key& key, Entry* entry) {
-  const Place found = place(key);
+  const Place found = locate(key);
   if (!found) return insert(key, entry);
   note_own_expiry(key.text, entry->expiry());
   notify_overwritten(key, found.entry()->type(), entry->type());
@@ -179,7 +198,7 @@ void Database::set_expiry(const Place& place, UnixMs expiry) {
 void Database::erase(const Place& place) { dispose(place.table->remove(place.slot)); }
 
 bool Database::erase(const Key& key) {
-  const Place found = place(key);
+  const Place found = locate(key);
   if (found) erase(found);
   return static_cast<bool>(found);
 }

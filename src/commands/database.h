@@ -4,7 +4,8 @@
 // Invariants   The caller holds the locks of the keys' partitions (dispatch took them from the key
 //              specs). A key that is expired is not there: removed, or hidden, as the context says.
 //              After a change of a key the handler calls changed(): exactly one per event.
-//              A returned Entry is valid until the next call that writes to the same table.
+//              A returned Entry is valid until the next call that writes to the same table. Only
+//              look() and locate() may return the stub of a value that is on disk (cold_values.h).
 // Threads      The worker's own.
 #pragma once
 
@@ -51,6 +52,8 @@ class Database {
   // Does not count as a lookup, as Redis's lookups for writing do not.
   Place place(const Key& key);
   Result<Place> place(const Key& key, values::Type type);
+  // The same for a command that needs only the type and the expiry, or replaces the value.
+  Place locate(const Key& key);
   Result<Place> string_place(const Key& key) { return place(key, values::Type::string); }
 
   // --- Collections. The entry stays where it is until the key is erased or replaced.
@@ -140,6 +143,8 @@ class Database {
       context_.own_expiring.emplace(expiry, OwnKey{number_, std::string(key)});
   }
   Table::Slot live_slot(Table& table, const Key& key);
+  void note_use(Entry& entry);
+  Place locate_hot(const Key& key);
   Place place_hot(const Key& key);
   bool drop_expired(Table& table, const Key& key, const Table::Slot& slot);
 

@@ -34,7 +34,7 @@ inline std::uint32_t initial_access(const Context& context) {
 inline void touch(store::Entry& entry, Context& context) {
   if (!context.lfu) {
     const auto clock = static_cast<std::uint32_t>(context.now / 1000) & 0xffffff;
-    if (entry.access() != clock) entry.set_access(clock);
+    if (!entry.has_access(clock)) entry.set_access(clock);
     return;
   }
   std::uint32_t counter = lfu_decayed(entry.access(), context.now, context.lfu_decay_minutes);

@@ -29,8 +29,9 @@ struct SessionState {
   virtual ~SessionState() = default;
 };
 
-struct Found;     // commands/registry.h
-class Fieldsets;  // commands/fieldsets.h
+struct Found;          // commands/registry.h
+class Fieldsets;       // commands/fieldsets.h
+struct FetchedValues;  // commands/cold_values.h
 
 // The user that a client is logged in as (users/user.h), as handlers ask it. Changes only while a
 // worker is alone on the node.
@@ -87,6 +88,8 @@ struct Session {
   std::string library_version = {};
   Instant created{};
   std::shared_ptr<Fieldsets> fieldsets = {};  // null until HIMPORT PREPARE
+  // It is null unless the client's next commands have waited for the disk.
+  std::shared_ptr<FetchedValues> fetched = {};
 };
 
 }  // namespace banyan::commands

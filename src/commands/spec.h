@@ -16,12 +16,17 @@
 #include <array>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "commands/group.h"
+
+namespace banyan::store {
+class Entry;
+}
 
 namespace banyan::commands {
 
@@ -177,6 +182,8 @@ constexpr Arity at_least(int words) { return {static_cast<std::int16_t>(-words)}
 
 // For CommandSpec::reads_any_key: whatever the words.
 constexpr bool always(std::span<const Bytes> /*words*/) { return true; }
+// For CommandSpec::reads_values.
+constexpr bool never(std::span<const Bytes> /*words*/) { return false; }
 
 struct CommandSpec {
   std::string_view name;  // lower case; a subcommand's is "container|sub"
@@ -198,6 +205,12 @@ struct CommandSpec {
   void (*more_keys)(std::span<const Bytes> words, std::vector<KeyPosition>& out) = nullptr;
   // Whether it looks at keys that no word names (SORT BY, DBSIZE): then it holds all partitions.
   bool (*reads_any_key)(std::span<const Bytes> words) = nullptr;
+  // Whether values that are on disk are fetched before it runs; null means always. Where it says
+  // no, the handler must find its keys with Database::look() or locate().
+  bool (*reads_values)(std::span<const Bytes> words) = nullptr;
+  // With reads_any_key: appends keys that it will read because of the value of its first key.
+  void (*implied_keys)(std::span<const Bytes> words, const store::Entry& first,
+                       std::vector<std::string>& out) = nullptr;
   Result<> (*run)(Call&) = nullptr;  // null for a container: then a subcommand is needed
   std::span<const CommandSpec> subcommands = {};
 };

@@ -43,6 +43,8 @@ struct Memory {
   std::int64_t max_bytes = 0;  // 0 = no limit
   bool is_automatic = false;
   std::int64_t budget_bytes = 0;  // 0 = the memory of the container or the machine
+  std::int64_t disk_bytes = 0;    // for cold values; 0 = they stay in memory
+  bool disk_is_eager = false;
   EvictionPolicy policy = EvictionPolicy::no_eviction;
   int samples = 5, eviction_tenacity = 10;
   std::int64_t clients_max = 0;  // bytes for all clients together; negative: per cent of max_bytes

@@ -35,6 +35,16 @@ constexpr Setting kTable[] = {
      .summary = "The memory that the whole process may use; 0 stands for the memory of the "
                 "container or the machine. Snapshots, slot moves and replication [continue on "
                 "disk](operation/memory.md#data-in-transit) when they would exceed it."},
+    {.name = "data-disk-size",
+     .kind = integer<In<&Memory::disk_bytes>>(0, std::int64_t{1} << 50, Notation::memory),
+     .summary = "The room on the disk of `dir` for [values that do not fit into "
+                "`maxmemory`](operation/data-on-disk.md), at least `64mb`. With 0, all values stay "
+                "in memory."},
+    {.name = "data-disk-eager",
+     .kind = boolean<In<&Memory::disk_is_eager>>(),
+     .flags = Flag::hidden,
+     .summary = "For tests: moves all values that can move to the disk before each command, also "
+                "small ones."},
     {.name = "maxmemory-policy",
      .kind = choice<In<&Memory::policy>>(kPolicies),
      .summary = "Selects the keys that are evicted when `maxmemory` is reached: the least recently "

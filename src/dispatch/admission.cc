@@ -173,6 +173,10 @@ Result<> admit_by_policy(const Policy& policy, const Session& session, const Att
   if (!policy.restricted) return {};
   if (policy.loading && !has(flags, Flag::loading)) return fail(Errc::loading);
   if (policy.standing != Standing::leads) TRY_DO(admit_unless_led(policy.standing, spec, flags));
+  // Sentinels then replace this primary, and do not promote this replica.
+  if (!policy.data_disk_error.empty() && spec.name == "ping" &&
+      (policy.is_replica || policy.has_replicas.load(std::memory_order_relaxed)))
+    return fail(Errc::custom, "MISCONF " + policy.data_disk_error);
   TRY_DO(policy.is_replica ? admit_on_replica(policy, session, attempt, flags)
                            : admit_on_primary(policy, spec, flags));
   const bool has_keys = !attempt.keys.empty() || has(spec.flags, Flag::runs_queue);

@@ -75,7 +75,7 @@ void Batch::prefetch_members(unsigned database) {
     const auto count = static_cast<std::ptrdiff_t>(request.word_count);
     std::ptrdiff_t at = first > 0 ? first : count + first;
     keyspace_.with_candidate(database, keys_[request.key], [&](const store::Entry& entry) {
-      if (entry.is_string()) return;
+      if (entry.is_string() || entry.is_cold()) return;
       values::prefetch_contents(entry.body());
       if (first == 0) return;
       for (std::ptrdiff_t n = 0; n < kMembersMax && at > 1 && at < count; ++n, at += step) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dispatch/admission.h"
+#include "dispatch/cold_disk.h"
 #include "dispatch/guarded_commands.h"
 #include "dispatch/monitor.h"
 #include "dispatch/rights.h"
@@ -52,6 +53,15 @@ Hold Dispatcher::be_alone() {
   return hold;
 }
 
+inline void Dispatcher::end_run() {
+  running_session_ = nullptr;
+  context().apart = {};
+  batch_.end();
+  context().effects.clear();
+  context().fetched = nullptr;
+  context().cold_copies.reset();
+}
+
 Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parser,
                                     const resp::Limits& limits, Bytes input, resp::Output& output) {
   CHECK(!is_reply_deferred_ && !transactions_.is_running());
@@ -59,13 +69,12 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
   running_session_ = &session;
   const struct Ending {
     Dispatcher& self;
-    ~Ending() {
-      self.running_session_ = nullptr;
-      self.context().apart = {};
-      self.batch_.end();
-      self.context().effects.clear();
-    }
+    ~Ending() { self.end_run(); }
   } ending{*this};
+  if (shared_.cold_disk != nullptr) [[unlikely]] {
+    context().fetched = session.fetched.get();
+    if (session.fetched == nullptr && !judge_.answers_busy()) shared_.cold_disk->before_commands();
+  }
   context().may_wait = session.kind == SessionKind::normal;
   if (shared_.routes.is_on()) judge_.look_at_routes(host_.host_loop().now());
   const std::size_t enough =
@@ -93,7 +102,7 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
     for (const Request& request : batch_.requests()) {
       running_ = &request;
       const Verdict verdict = run_one(session, request, in_one_piece, output);
-      const bool ran = verdict != Verdict::waits && verdict != Verdict::needs_main;
+      const bool ran = verdict == Verdict::runs || verdict == Verdict::gone;
       const bool must_stop = !ran || is_reply_deferred_ || session.close_after_reply ||
                              session.close_asap || message_delivery_.has_visitor();
       if (must_stop || output.size() > enough || output.is_cut()) [[unlikely]] {
@@ -102,7 +111,9 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
         outcome.paused = verdict == Verdict::waits;
         if (outcome.paused) session.last_command = request.found.spec->name;
         outcome.needs_main = verdict == Verdict::needs_main;
+        outcome.awaits_disk = verdict == Verdict::awaits_disk;
         outcome.served_enough = !must_stop;
+        if (ran && (outcome.blocked || outcome.consumed == input.size())) session.fetched.reset();
         ran ? parser.reset() : parser.give_again();
         group_.end(session);
         return outcome;
@@ -111,6 +122,8 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
     group_.end(session);
   }
   parser.forget_apart();
+  if (context().fetched != nullptr) [[unlikely]]
+    session.fetched.reset();
   CHECK(outcome.consumed <= input.size());
   if (batch_.is_broken()) outcome.protocol_error = parser.error();
   return outcome;
@@ -151,12 +164,15 @@ Hold Dispatcher::hold_for(const Session& session, const Request& request) {
 // What tells of misses needs the locks, and so does what notes which client has read the keys.
 Hold Dispatcher::read(const Session& session, const Request& request) {
   const ClientState* state = find_state(session);
-  return holds_.read(request, session.kind == SessionKind::normal &&
+  // A query may help to build its index, and thereby bring values back from the disk.
+  const bool may_change =
+      shared_.cold_disk != nullptr && request.found.spec->group == commands::Group::search;
+  return holds_.read(request, session.kind == SessionKind::normal && !may_change &&
                                   !runner_.context().tells_misses &&
                                   (state == nullptr || !state->tracking.caches_reads()));
 }
 
-// What became of it. If it waits or needs_main, nothing has happened yet.
+// Returns what became of the command. Unless it runs, nothing has happened yet.
 Verdict Dispatcher::run_one(Session& session, const Request& request, Bytes input,
                             resp::Output& output) {
   if (!judge_.is_plainly_admitted(session, request)) [[unlikely]] {
@@ -169,18 +185,37 @@ Verdict Dispatcher::run_one(Session& session, const Request& request, Bytes inpu
     hold = has(request.found.spec->flags, Flag::shares_keys | Flag::follows_links)
                ? hold_for(session, request)
                : holds_.lock(request);
+  if (shared_.cold_disk != nullptr && !fetcher_.has_values(session, request)) [[unlikely]] {
+    holds_.release(hold);
+    group_.end(session);
+    return run_with_care(session, request, input, output);
+  }
   (void)perform_hot(session, request, hold, input, output);
   return Verdict::runs;
 }
 
+// A client that visits the main worker has waited for the disk on its own worker.
+Result<Verdict> Dispatcher::judge(Session& session, const Request& request) {
+  TRY(const Verdict verdict, judge_.judge(session, request));
+  if (shared_.cold_disk == nullptr || judge_.answers_busy()) [[likely]]
+    return verdict;
+  if (message_delivery_.has_visitor())
+    return verdict == Verdict::awaits_disk ? Verdict::runs : verdict;
+  if (verdict == Verdict::awaits_disk) fetcher_.await_room(session);
+  if (verdict != Verdict::runs && verdict != Verdict::needs_main) return verdict;
+  TRY(const bool must_wait, fetcher_.fetch(session, request));
+  return must_wait ? Verdict::awaits_disk : verdict;
+}
+
 Verdict Dispatcher::run_with_care(Session& session, const Request& request, Bytes input,
                                   resp::Output& output) {
-  Result<Verdict> verdict = judge_.judge(session, request);
+  Result<Verdict> verdict = judge(session, request);
   Hold hold = Hold::nothing;
   if (verdict == Verdict::runs) {
     hold = hold_for(session, request);
     // On the way to being alone all may have changed; from here on nothing does.
     if (hold == Hold::alone) verdict = judge_.judge(session, request);
+    if (verdict == Verdict::awaits_disk) verdict = Verdict::runs;
     if (verdict == Verdict::runs)
       if (Result<> is_here = judge_.judge_moving(session, request); !is_here)
         verdict = std::unexpected(std::move(is_here).error());
@@ -408,47 +443,6 @@ Result<> Dispatcher::apply(Session& session, const Request& request, resp::Outpu
   Result<> result = perform(session, request, hold_for(session, request), {}, scratch);
   is_reply_deferred_ = false;
   return result;
-}
-
-void Dispatcher::watch(commands::Call& call) {
-  WatchList& watches = state_of(call.session).watches;
-  if (watches.dirty.load(std::memory_order_relaxed)) return;
-  for (const store::Key& key : call.keys)
-    shared_.interest.watch(watches, call.db.number(), key, call.now());
-}
-
-void Dispatcher::withdraw(Session& session, Dispatcher& home) {
-  ClientState* state = find_state(session);
-  if (state == nullptr) return;
-  Waiter* waiter = state->waiter.get();
-  store::LockSet locks = state->watches.locks();
-  if (waiter != nullptr) locks |= waiter->locks;
-  shared_.keyspace.lock(locks);
-  if (waiter != nullptr && waiter->waiting) shared_.interest.remove(*waiter);
-  unwatch(*state);
-  shared_.keyspace.unlock(locks);
-  if (!state->subscriptions.hears()) return;
-  MessageDelivery& present = message_delivery_.serve_home(home.message_delivery_);
-  message_delivery_.unsubscribe_all(session);
-  (void)message_delivery_.serve_home(present);
-  if (!transactions_.is_running()) message_delivery_.leave_order();
-}
-
-void Dispatcher::reset(Session& session) {
-  ClientState* state = find_state(session);
-  if (state == nullptr) return;
-  unwatch(*state);
-  message_delivery_.unsubscribe_all(session);
-  const bool follows_redirects = state->follows_redirects;  // the client's library stays the same
-  session.state.reset();
-  if (follows_redirects) state_of(session).follows_redirects = true;
-}
-
-void Dispatcher::forget(Session& session) {
-  withdraw(session, *this);
-  const ClientState* state = find_state(session);
-  if (state != nullptr && state->waiter != nullptr) host_.host_loop().cancel(state->waiter->timer);
-  session.state.reset();
 }
 
 void Dispatcher::log_effects(unsigned database) {

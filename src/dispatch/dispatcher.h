@@ -1,8 +1,8 @@
 // Dispatcher: runs the commands of one worker's clients: parses a batch, finds and prefetches its
 // keys, then runs the commands in order, each under the locks of its keys, and logs their effects.
-// This header says what it does. Its parts say how: Batch, Judge, Holds, Runner, Transactions,
-// WaitingClients, KeyChanges, MessageDelivery. The rules R1 to R3 and R7 in docs/ARCHITECTURE.md
-// apply.
+// This header says what it does. Its parts say how: Batch, Judge, Fetcher, Holds, Runner,
+// Transactions, WaitingClients, KeyChanges, MessageDelivery. The rules R1 to R3 and R7 in
+// docs/ARCHITECTURE.md apply.
 //
 // Vocabulary   A *batch* is the part of one read that is run at once. *Blocked*: the client must
 //              wait (WAIT, CLIENT PAUSE); its further input stays unparsed. A command's *hold* is
@@ -20,6 +20,7 @@
 #include <string>
 
 #include "dispatch/batch.h"
+#include "dispatch/fetcher.h"
 #include "dispatch/hold.h"
 #include "dispatch/invalidations.h"
 #include "dispatch/judge.h"
@@ -48,9 +49,10 @@ class Dispatcher final : public commands::EffectLog {
 
   struct Outcome {
     std::size_t consumed = 0;
-    bool blocked = false;     // the client is blocked; call run() again when it has its reply
-    bool paused = false;      // blocked before a command, by CLIENT PAUSE
-    bool needs_main = false;  // blocked before a command that only the main worker can run
+    bool blocked = false;      // the client is blocked; call run() again when it has its reply
+    bool paused = false;       // blocked before a command, by CLIENT PAUSE
+    bool needs_main = false;   // blocked before a command that only the main worker can run
+    bool awaits_disk = false;  // blocked before a command, until Host::resume_later()
     // `output` has grown by more than a client gets at once: send it, see whether it is over its
     // limit, and call run() again with the rest of the input.
     bool served_enough = false;
@@ -162,6 +164,7 @@ class Dispatcher final : public commands::EffectLog {
   Shared& shared() const { return shared_; }
   Host& host() const { return host_; }
   Scripts& scripts() { return *scripts_; }
+  Fetcher& fetcher() { return fetcher_; }
   WaitingClients& waiting() { return waiting_; }
   MessageDelivery& message_delivery() { return message_delivery_; }
   commands::Context& context() { return runner_.context(); }
@@ -184,6 +187,7 @@ class Dispatcher final : public commands::EffectLog {
   Result<> apply(commands::Session& session, const Request& request, resp::Output& scratch);
   void look_at_clock() { set_time(host_.host_loop().unix_ms(), host_.host_loop().now()); }
   Hold be_alone();
+  void end_run();
   Hold hold_for(const commands::Session& session, const Request& request);
   Hold read(const commands::Session& session, const Request& request);
 
@@ -191,6 +195,7 @@ class Dispatcher final : public commands::EffectLog {
                   resp::Output& output);
   Verdict run_with_care(commands::Session& session, const Request& request, Bytes input,
                         resp::Output& output);
+  Result<Verdict> judge(commands::Session& session, const Request& request);
   static void end_command(commands::Session& session, ClientState& state,
                           const commands::CommandSpec* spec, bool is_asking);
   void reject(commands::Session& session, const Request& request, const Error& error,
@@ -218,6 +223,7 @@ class Dispatcher final : public commands::EffectLog {
   std::unique_ptr<Scripts> scripts_;
   Transactions transactions_;
   Judge judge_;
+  Fetcher fetcher_{shared_, host_, batch_, runner_.context(), worker_};
   KeyChanges key_changes_{shared_, runner_, message_delivery_, waiting_, invalidations_};
   const commands::Session* running_session_ = nullptr;
   const Request* running_ = nullptr;  // of batch_

@@ -4,6 +4,7 @@
 
 #include "base/resubscription.h"
 #include "dispatch/admission.h"
+#include "dispatch/cold_disk.h"
 #include "dispatch/guarded_commands.h"
 #include "dispatch/moved_keys.h"
 #include "dispatch/scripts.h"
@@ -101,6 +102,9 @@ Result<Verdict> Judge::judge(Session& session, const Request& request) {
     flags = flags & ~Flag::deny_oom;
   TRY_DO(judge_memory(session, flags, is_queued));
   if (is_queued) return Verdict::queued;
+  if (shared_.cold_disk != nullptr && has(flags, Flag::deny_oom | Flag::may_replicate) &&
+      !has(flags, Flag::pubsub | Flag::changes_subscriptions) && shared_.cold_disk->holds_writers())
+    return Verdict::awaits_disk;
   if (state != nullptr && state->guard != nullptr && is_guarded(*state, spec))
     TRY_DO(state->guard->admit());
   return has(flags, Flag::main_worker) && worker_ != 0 ? Verdict::needs_main : Verdict::runs;

@@ -17,8 +17,8 @@ class Dispatcher;
 class Scripts;
 
 // A command runs, is queued in a transaction, waits for the end of a pause, needs the main worker,
-// or its client is gone.
-enum class Verdict : std::uint8_t { runs, queued, waits, needs_main, gone };
+// waits for the disk with the cold values, or its client is gone.
+enum class Verdict : std::uint8_t { runs, queued, waits, needs_main, awaits_disk, gone };
 
 class Judge {
  public:

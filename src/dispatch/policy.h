@@ -85,6 +85,7 @@ struct Policy {
   std::string failed_write = {};      // replica: why its data differ from its primary's
   bool save_failed = false;           // stop-writes-on-bgsave-error is in force
   std::string aof_error = {};         // why the append-only file cannot be written
+  std::string data_disk_error = {};   // why cold values cannot be read
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
   bool replicas_lag = false;          // all of them, by more than primary-max-lag
   std::string lag_cause = {};         // the explanation, if more replicas would not help
@@ -120,7 +121,8 @@ struct Policy {
     restricted = loading || imports || is_replica || save_failed || !aof_error.empty() ||
                  lacks_good_replicas || replicas_lag || is_monitored || pause != PauseKind::none ||
                  standing != Standing::leads || !other_homes.empty() || site_lags ||
-                 site_wait.scope != SiteWait::Scope::nothing || disk != Disk::works;
+                 site_wait.scope != SiteWait::Scope::nothing || disk != Disk::works ||
+                 !data_disk_error.empty();
   }
 };
 

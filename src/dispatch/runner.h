@@ -42,6 +42,8 @@ class Runner {
     if (policy.restricted || session.imports_slots || context_.site != nullptr) [[unlikely]]
       context_.expiry = choose_expiry(session, spec);
     context_.touch = !session.no_touch;
+    if (context_.cold_copies != nullptr) [[unlikely]]
+      context_.cold_copies.reset();
     context_.effects.begin(shared_.log.active() && !policy.is_replica && !policy.loading);
   }
   // The same for changes that are no command's: expiry.

@@ -40,6 +40,8 @@ Result<> try_admission(const Shared& shared, const commands::CommandSpec& spec, 
   if (is_paused(policy, client, spec) && now - policy.paused_since > kShortPauseMax)
     return fail(Errc::custom, "PAUSED Client commands are paused; see INFO clients.");
   if (policy.disk == Disk::stalls) return std::unexpected(disk_is_silent());
+  if (!policy.data_disk_error.empty())
+    return fail(Errc::custom, "MISCONF " + policy.data_disk_error);
   return {};
 }
 

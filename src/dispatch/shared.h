@@ -91,6 +91,7 @@ class OtherNodes {
   ~OtherNodes() = default;
 };
 
+class ColdDisk;
 class Dispatcher;
 class MessageDelivery;
 class Scripts;
@@ -122,6 +123,7 @@ struct Shared {
   std::size_t string_bytes_max = 512UL * 1024 * 1024;  // changed under the exclusive gate
   bool track_latency = true;                           // this too
   // Changed under the exclusive gate, as the settings say.
+  ColdDisk* cold_disk = nullptr;  // null as long as no value can be on disk
   Observation observation = {};
   config::KeyEvents key_events = {};
   SlowCommands* slow_commands = nullptr;

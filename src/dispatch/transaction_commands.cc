@@ -93,6 +93,7 @@ constexpr CommandSpec kTable[] = {
      .flags = kAtOnce,
      .keys = {keys_from(1, KeyFlag::ro)},
      .syntax = "key [key ...]",
+     .reads_values = never,
      .run = watch},
 };
 static_assert(valid(kTable));

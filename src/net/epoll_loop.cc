@@ -40,6 +40,7 @@ void EpollLoop::turn() {
   mailbox_.run_all();
   timers_.run_due(now_);
   has_more_ = hook_ && hook_();
+  disk_reads_.submit();
 }
 
 Instant EpollLoop::now() const { return is_running_ ? now_ : os::monotonic_now(); }

@@ -12,6 +12,7 @@
 #include <atomic>
 
 #include "base/env.h"
+#include "net/disk_reads.h"
 #include "net/listening_sockets.h"
 #include "net/mailbox.h"
 #include "net/poller.h"
@@ -36,6 +37,10 @@ class EpollLoop final : public PollingLoop {
   void cancel(TimerId timer) override { timers_.cancel(timer); }
   void post(Task task) override { mailbox_.post(std::move(task)); }
   void offload(Task work, Task done) override;
+  void start_read(ScratchFile& file, std::uint64_t offset, std::span<char> to,
+                  OnRead done) override {
+    disk_reads_.add(file, offset, to, std::move(done));
+  }
   // Not from inside the hook.
   void set_turn_hook(std::move_only_function<bool()> hook) override { hook_ = std::move(hook); }
   Result<std::unique_ptr<Listener>> listen(const Address& at, ListenOptions options,
@@ -65,6 +70,7 @@ class EpollLoop final : public PollingLoop {
   Poller poller_;  // outlives what follows: tasks may own streams
   Mailbox mailbox_;
   Timers timers_;
+  DiskReads disk_reads_{poller_};
   std::move_only_function<bool()> hook_;
   Instant now_;
   bool is_running_ = false;

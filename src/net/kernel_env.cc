@@ -141,6 +141,7 @@ void KernelEnv::wind_up() {
     if (worker->thread.joinable()) worker->thread.join();
   main_loop_.drain_background();
   for (const auto& worker : workers_) worker->loop.drain_background();
+  pool_.drain();
   // Mail may own anything, streams of other loops too: all of it goes while every loop is there.
   bool had_mail = true;
   while (had_mail) {

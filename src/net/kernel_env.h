@@ -27,6 +27,7 @@
 #include "os/program.h"
 #include "os/signals.h"
 #include "os/slab_mover.h"
+#include "os/thread_pool.h"
 
 namespace banyan::net {
 
@@ -38,6 +39,7 @@ class KernelEnv final : public Env, public HostServices, private Source {
   EpollLoop& main_loop() override { return main_loop_; }
   Loop& start_worker(const std::string& name) override;
   bool has_threads() const override { return true; }
+  void run_blocking(Task work) override { pool_.add(std::move(work)); }
   unsigned cpu_count() const override { return os::allowed_cores(); }
   Files& files() override { return files_; }
   Result<> set_tls(const TlsOptions& options) override;  // main thread
@@ -96,6 +98,7 @@ class KernelEnv final : public Env, public HostServices, private Source {
   std::array<std::shared_ptr<Task>, 4> signal_handlers_;  // shared with a call under way
   std::map<std::int64_t, OnEnd> programs_;
   std::atomic<int> exit_code_ = 0;
+  os::ThreadPool pool_;
   Resolver resolver_;  // ends before the loops it answers to
   std::unique_ptr<os::SlabMover> slab_mover_ = os::SlabMover::make();
 };

@@ -31,6 +31,7 @@ class Aof;
 class CertainReplies;
 class Certificates;
 class ClusterDriver;
+class DataDisk;
 class Defragmentation;
 class Durability;
 class Eviction;
@@ -87,7 +88,6 @@ class Node : public commands::NodeBase, public NodeHooks {
   store::Keyspace& keyspace() { return keyspace_; }
   log::Log& log() { return log_; }
   dispatch::Policy& policy() { return policy_; }
-  dispatch::KeyInterest& interest() { return interest_; }
   dispatch::Shared& shared() { return shared_; }
   const std::string& run_id() const { return run_id_; }
   Instant started() const { return started_; }
@@ -111,6 +111,7 @@ class Node : public commands::NodeBase, public NodeHooks {
   Aof& aof() { return *parts_.aof; }
   CertainReplies& certain_replies() { return *parts_.certain_replies; }
   ClusterDriver* cluster_driver() { return parts_.cluster_driver; }  // null: not in cluster mode
+  DataDisk& data_disk() { return *parts_.data_disk; }
   Defragmentation& defragmentation() { return *parts_.defragmentation; }
   Durability& durability() { return *parts_.durability; }
   Eviction& eviction() { return *parts_.eviction; }
@@ -143,6 +144,7 @@ class Node : public commands::NodeBase, public NodeHooks {
     CertainReplies* certain_replies = nullptr;
     Certificates* certificates = nullptr;
     ClusterDriver* cluster_driver = nullptr;
+    DataDisk* data_disk = nullptr;
     Defragmentation* defragmentation = nullptr;
     Durability* durability = nullptr;
     Eviction* eviction = nullptr;

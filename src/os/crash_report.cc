@@ -161,7 +161,9 @@ CrashReport::CrashReport(Options options) {
   if (has_sanitizer()) return;
   std::array<void*, 1> frame;
   ::backtrace(frame.data(), 1);  // loads what it needs, which takes memory
-  set_panic_handler({.on_failed_check = on_failed_check, .on_no_memory = on_no_memory});
+  set_panic_handler({.on_failed_check = on_failed_check,
+                     .on_no_memory = on_no_memory,
+                     .on_lost_data = [](const std::string& text) { say_all(text + "\n"); }});
   std::set_new_handler([] { end_for_memory(0); });
   struct sigaction action {};
   action.sa_handler = on_timeout;

@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include "os/descriptor.h"
+#include "os/scratch_file.h"
 
 namespace banyan::os {
 namespace {
@@ -285,6 +286,11 @@ Result<std::string> KernelFiles::working_directory() {
   std::string path = std::filesystem::current_path(error).string();
   if (error) return io_error("working directory", error.value());
   return path;
+}
+
+Result<std::unique_ptr<ScratchFile>> KernelFiles::create_scratch(const std::string& directory,
+                                                                 std::uint64_t expected_bytes) {
+  return create_scratch_file(directory, expected_bytes);
 }
 
 DiskSpace KernelFiles::disk_space(const std::string& directory) {

@@ -21,6 +21,8 @@ class KernelFiles final : public Files {
   Result<std::unique_ptr<File>> open_append(const std::string& path) override;
   Result<std::unique_ptr<File>> open_update(const std::string& path) override;
   Result<std::unique_ptr<File>> lock(const std::string& path) override;
+  Result<std::unique_ptr<ScratchFile>> create_scratch(const std::string& directory,
+                                                      std::uint64_t expected_bytes) override;
   bool exists(const std::string& path) override;
   Result<UnixMs> modified(const std::string& path) override;
   Result<> rename(const std::string& from, const std::string& to) override;

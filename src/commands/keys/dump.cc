@@ -102,7 +102,7 @@ void log_restore(Call& call, bool absolute, UnixMs expiry, const Entry& restored
 Result<> restore(Call& call) {
   TRY(const RestoreOptions options, restore_options(call));
   const store::Key& key = call.key();
-  if (!options.replace && call.db.place(key))
+  if (!options.replace && call.db.locate(key))
     return fail(Errc::custom, "BUSYKEY Target key name already exists.");
   TRY(const UnixMs expiry, restore_expiry(call, options.absolute));
   const persist::LoadOptions load{.limits = call.db.context().limits,
@@ -112,8 +112,8 @@ Result<> restore(Call& call) {
   if (!call.is_replayed()) TRY_DO(persist::check_dump_version(call.arg(3)));
   TRY(Entry * entry, restore_value(key.text, call.arg(3), load));
 
-  const Entry* const old = options.replace ? call.db.peek(key) : nullptr;
-  const values::Type old_type = old != nullptr ? old->type() : values::Type::string;
+  const Database::Place old = options.replace ? call.db.locate(key) : Database::Place();
+  const values::Type old_type = old ? old.entry()->type() : values::Type::string;
   const bool replaced = options.replace && call.db.erase(key);
   call.reply.ok();
   const bool is_over = expiry != kNoExpiry && call.db.is_past(expiry);
@@ -164,6 +164,7 @@ constexpr CommandSpec kTable[] = {
      .categories = kRestoreCategories,
      .keys = kRestoreKeys,
      .syntax = kRestoreSyntax,
+     .reads_values = never,
      .run = restore},
     {.name = "restore-asking",
      .summary = "The variant of RESTORE that cluster nodes send when they move a key.",
@@ -175,6 +176,7 @@ constexpr CommandSpec kTable[] = {
      .categories = kRestoreCategories,
      .keys = kRestoreKeys,
      .syntax = kRestoreSyntax,
+     .reads_values = never,
      .run = restore},
 };
 static_assert(valid(kTable));

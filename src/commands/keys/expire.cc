@@ -64,7 +64,7 @@ Result<> expire(Call& call) {
   TRY(const Conditions conditions, conditions_of(call));
   TRY(const UnixMs at, time_arg(call, unit, origin));
   const store::Key& key = call.key();
-  const Database::Place place = call.db.place(key);
+  const Database::Place place = call.db.locate(key);
   if (!place || !conditions.hold(place.entry()->expiry(), at)) {
     call.reply.integer(0);
     return {};
@@ -85,7 +85,7 @@ Result<> expire(Call& call) {
 }
 
 Result<> persist(Call& call) {
-  const Database::Place place = call.db.place(call.key());
+  const Database::Place place = call.db.locate(call.key());
   const bool had_expiry = place && place.entry()->has_expiry();
   if (had_expiry) {
     call.db.set_expiry(place, kNoExpiry);
@@ -127,6 +127,7 @@ constexpr CommandSpec setter(std::string_view name, std::string_view since,
           .categories = Category::keyspace,
           .keys = kUpdated,
           .syntax = syntax,
+          .reads_values = never,
           .run = run};
 }
 
@@ -144,6 +145,7 @@ constexpr CommandSpec getter(std::string_view name, std::string_view since,
           .keys = kRead,
           .syntax = "key",
           .tips = tips,
+          .reads_values = never,
           .run = run};
 }
 
@@ -164,6 +166,7 @@ constexpr CommandSpec kTable[] = {
      .categories = Category::keyspace,
      .keys = kUpdated,
      .syntax = "key",
+     .reads_values = never,
      .run = persist},
     setter("pexpire", "2.6.0", "Gives a key a time to live, in milliseconds.",
            "key milliseconds [NX | XX | GT | LT]", expire<Unit::milliseconds, Origin::now>),

@@ -11,7 +11,7 @@ namespace {
 // Unlike Database::erase(), this also frees a huge string in the background.
 bool unlink_key(Call& call, const store::Key& key) {
   constexpr std::size_t kEffortMax = 64;  // about 8 MB
-  const Database::Place place = call.db.place(key);
+  const Database::Place place = call.db.locate(key);
   if (!place) return false;
   store::Entry* const entry = call.db.take(place);
   Reclaimer* const reclaimer = call.db.context().reclaimer;
@@ -71,6 +71,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::rm | KeyFlag::erase)},
      .syntax = "key [key ...]",
      .tips = kSharded,
+     .reads_values = never,
      .run = del<false>},
     {.name = "exists",
      .summary = "Counts how many of the given keys exist; a key given twice counts twice.",
@@ -83,6 +84,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::ro)},
      .syntax = "key [key ...]",
      .tips = kSharded,
+     .reads_values = never,
      .run = exists},
     {.name = "touch",
      .summary = "Updates the access time of keys, and returns how many of them exist.",
@@ -106,6 +108,7 @@ constexpr CommandSpec kTable[] = {
      .categories = Category::keyspace,
      .keys = {key_at(1, KeyFlag::ro)},
      .syntax = "key",
+     .reads_values = never,
      .run = type},
     {.name = "unlink",
      .summary = "Deletes keys, and frees large values in the background.",
@@ -118,6 +121,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::rm | KeyFlag::erase)},
      .syntax = "key [key ...]",
      .tips = kSharded,
+     .reads_values = never,
      .run = del<true>},
 };
 static_assert(valid(kTable));

@@ -188,12 +188,46 @@ void store_values(Call& call, SortOptions& options, const SortElements& elements
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
+bool can_be_sorted(const Entry& entry) {
+  return entry.type() == Type::set || entry.type() == Type::list ||
+         entry.type() == Type::sorted_set;
+}
+
+// With LIMIT, only the sorted order tells which keys GET reads. If there are many elements, those
+// are left out, because most of them would be fetched in vain.
+void add_pattern_keys(std::span<const Bytes> words, const Entry& entry,
+                      std::vector<std::string>& out) {
+  constexpr std::size_t kKeysMax = 100'000, kFewElements = 256;
+  if (!can_be_sorted(entry)) return;
+  const auto is = [&](std::size_t i, Bytes name) { return equals_ignoring_case(words[i], name); };
+  std::vector<SortPattern> patterns, gets;
+  bool is_limited = false;
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    if (is(i, "by")) {
+      patterns.emplace_back(words[++i]);
+    } else if (is(i, "get")) {
+      gets.emplace_back(words[++i]);
+    } else if (is(i, "store")) {
+      ++i;
+    } else if (is(i, "limit")) {
+      is_limited = true;
+    }
+  }
+  const std::size_t size = SortElements::count(entry);
+  if (!is_limited || size <= kFewElements) patterns.append_range(gets);
+  std::erase_if(patterns, [](const SortPattern& pattern) { return !pattern.names_keys(); });
+  if (patterns.empty()) return;
+  const SortElements elements(entry, Range{0, std::min(size, kKeysMax / patterns.size())}, false);
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    IntegerText room;
+    for (SortPattern& pattern : patterns) out.emplace_back(pattern.key_of(elements.text(i, room)));
+  }
+}
+
 Result<> sort(Call& call) {
   TRY(SortOptions options, parse_options(call));
   const Entry* entry = call.db.find(call.key());
-  if (entry != nullptr && entry->type() != Type::set && entry->type() != Type::list &&
-      entry->type() != Type::sorted_set)
-    return fail(Errc::wrong_type);
+  if (entry != nullptr && !can_be_sorted(*entry)) return fail(Errc::wrong_type);
   // A set has no order that replicas, or a script run again, would agree with.
   const bool must_agree =
       options.stores || call.db.context().in_script || call.session.kind == SessionKind::internal;
@@ -255,6 +289,7 @@ constexpr CommandSpec kTable[] = {
                "get-pattern:pattern ...]] [ASC | DESC] [ALPHA] [STORE destination]",
      .more_keys = add_sort_target,
      .reads_any_key = sorts_by_any_key,
+     .implied_keys = add_pattern_keys,
      .run = sort},
     {.name = "sort_ro",
      .summary = "Sorts the elements of a list, a set or a sorted set.",
@@ -268,6 +303,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "key [BY by-pattern:pattern] [LIMIT offset count] [GET get-pattern:pattern [GET "
                "get-pattern:pattern ...]] [ASC | DESC] [ALPHA]",
      .reads_any_key = sorts_by_any_key,
+     .implied_keys = add_pattern_keys,
      .run = sort},
 };
 static_assert(valid(kTable));

@@ -1,5 +1,7 @@
 #include "commands/keys/sort_pattern.h"
 
+#include "commands/cold_values.h"
+
 namespace banyan::keys {
 
 using namespace commands;
@@ -20,8 +22,8 @@ SortPattern::SortPattern(Bytes text) : is_self_(text == "#") {
 std::optional<Bytes> SortPattern::look_up(Call& call, Bytes element) {
   if (is_self_) return element;
   if (!names_keys_) return std::nullopt;
-  key_.assign(prefix_).append(element).append(suffix_);
-  const Entry* entry = call.db.find(call.db.key(key_));
+  drop_copies_of_fields(call.db.context());
+  const Entry* entry = call.db.find(call.db.key(key_of(element)));
   if (entry == nullptr) return std::nullopt;
   if (field_.empty()) {
     if (entry->type() != values::Type::string) return std::nullopt;

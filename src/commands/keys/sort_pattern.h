@@ -20,6 +20,8 @@ class SortPattern {
   explicit SortPattern(Bytes text);
 
   bool names_keys() const { return names_keys_; }
+  // Returns the key that belongs to an element. It is valid until the next call.
+  Bytes key_of(Bytes element) { return key_.assign(prefix_).append(element).append(suffix_); }
   // The value for `element`; nullopt when there is none. Valid until the next call,
   // or a change of that key.
   std::optional<Bytes> look_up(Call& call, Bytes element);

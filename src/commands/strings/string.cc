@@ -14,6 +14,14 @@ constexpr KeyFlag kReadsAndUpdates = KeyFlag::rw | KeyFlag::access | KeyFlag::up
 constexpr KeyFlag kOverwrites = KeyFlag::ow | KeyFlag::update;
 constexpr KeyFlag kCreates = KeyFlag::ow | KeyFlag::insert;
 
+// GET and the comparisons, such as IFEQ, need the old value.
+bool set_reads_value(std::span<const Bytes> words) {
+  return words.size() > 3 && std::ranges::any_of(words.subspan(3), [](Bytes word) {
+           return equals_ignoring_case(word, "get") ||
+                  equals_ignoring_case(word.substr(0, 2), "if");
+         });
+}
+
 constexpr CommandSpec kTable[] = {
     {.name = "append",
      .summary = "Adds bytes to the end of a string, creating the key if it does not exist.",
@@ -203,6 +211,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, kOverwrites, 2)},
      .syntax = "key value [key value ...]",
      .tips = "request_policy:multi_shard,response_policy:all_succeeded",
+     .reads_values = never,
      .run = mset},
     {.name = "msetex",
      .summary = "Sets several keys to strings with a common expiry, in one atomic step.",
@@ -230,6 +239,7 @@ constexpr CommandSpec kTable[] = {
      .flags = kGrow,
      .keys = {keys_from(1, kCreates, 2)},
      .syntax = "key value [key value ...]",
+     .reads_values = never,
      .run = msetnx},
     {.name = "psetex",
      .summary = "Sets a key to a string that expires after a given number of milliseconds.",
@@ -242,6 +252,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "key milliseconds value",
      .deprecated_since = "2.6.12",
      .replaced_by = "`SET` with `PX`",
+     .reads_values = never,
      .run = psetex},
     {.name = "set",
      .summary = "Sets a key to a string, replacing a value of any type. Options add a condition or "
@@ -256,6 +267,7 @@ constexpr CommandSpec kTable[] = {
                "ifdeq-digest | IFDNE ifdne-digest] [GET] [expiration: EX "
                "seconds | PX milliseconds | "
                "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
+     .reads_values = set_reads_value,
      .run = set},
     {.name = "setex",
      .summary = "Sets a key to a string that expires after a given number of seconds.",
@@ -268,6 +280,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "key seconds value",
      .deprecated_since = "2.6.12",
      .replaced_by = "`SET` with `EX`",
+     .reads_values = never,
      .run = setex},
     {.name = "setnx",
      .summary = "Sets a key to a string, unless the key exists.",
@@ -280,6 +293,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "key value",
      .deprecated_since = "2.6.12",
      .replaced_by = "`SET` with `NX`",
+     .reads_values = never,
      .run = setnx},
     {.name = "setrange",
      .summary = "Overwrites part of a string, starting at an offset. A string that is too short is "

@@ -78,7 +78,7 @@ Result<bool> put_with(Call& call, const SetOptions& options, Bytes value) {
     reply_value(call, old);
   }
   if (options.has_condition() || options.lifetime == Lifetime::keep) {
-    const Database::Place place = call.db.place(key);
+    const Database::Place place = options.comparison ? call.db.place(key) : call.db.locate(key);
     if (place ? options.nx : options.xx) return false;
     if (options.comparison) {
       TRY(const bool is_met, holds(place, *options.comparison));
@@ -274,7 +274,7 @@ Result<> msetex(Call& call) {
 Result<> msetnx(Call& call) {
   TRY_DO(check_pairs(call));
   for (const Key& key : call.keys) {
-    if (call.db.place(key)) {
+    if (call.db.locate(key)) {
       call.reply.integer(0);
       return {};
     }

@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "base/panic.h"
 #include "data/encodings/allocation_class.h"
+#include "data/store/cold_segment.h"
 #include "data/values/collection.h"
 
 namespace banyan::store {
@@ -138,7 +139,17 @@ Entry* Entry::make_collection(Bytes key, values::Type type, UnixMs expiry) {
   return entry;
 }
 
+Entry* Entry::make_stub(Bytes key, const ColdValue& value, UnixMs expiry) {
+  Entry* entry = allocate(key, sizeof(ColdPlace), expiry);
+  entry->kind_ = static_cast<std::uint8_t>(static_cast<unsigned>(value.type) << 4 | kCold);
+  entry->inline_size_ = std::to_underlying(value.encoding);
+  store_to(entry->payload(), value.place);
+  value.place.segment->add_stub(value.place.size);
+  return entry;
+}
+
 Entry* Entry::make_copy(const Entry& other, Bytes new_key, UnixMs expiry) {
+  CHECK(!other.is_cold());
   if (!other.is_string()) {
     Entry* entry = allocate(new_key, sizeof(Body), expiry);
     entry->kind_ = other.kind_;
@@ -197,9 +208,14 @@ Entry* Entry::renamed(Entry* entry, Bytes new_key) {
 }
 
 void Entry::release_value() {
+  if (kind_ < static_cast<std::uint8_t>(Encoding::raw)) [[likely]]
+    return;
   if (kind_ == static_cast<std::uint8_t>(Encoding::raw)) {
     Blob::Free()(load<Blob*>(payload()));
-  } else if (!is_string()) [[unlikely]] {
+  } else if (is_cold()) {
+    const auto place = load<ColdPlace>(payload());
+    place.segment->remove_stub(place.size);
+  } else {
     destroy_body(type(), body());
   }
 }
@@ -210,8 +226,10 @@ void Entry::destroy(Entry* entry) {
 }
 
 std::size_t Entry::payload_bytes() const {
-  if (!is_string()) return sizeof(Body);
-  return text_encoding() == Encoding::raw ? sizeof(Blob*) : inline_size_;
+  if (kind_ < static_cast<std::uint8_t>(Encoding::raw)) [[likely]]
+    return inline_size_;
+  if (is_cold()) return sizeof(ColdPlace);
+  return is_string() ? sizeof(Blob*) : sizeof(Body);
 }
 
 Entry* Entry::with_expiry(Entry* entry, UnixMs expiry) {
@@ -241,7 +259,7 @@ Entry* Entry::with_expiry(Entry* entry, UnixMs expiry) {
 
 Bytes Entry::text(IntegerText& room) const {
   const char* p = payload();
-  DCHECK(is_string());
+  DCHECK(is_string() && !is_cold());
   if (is_integer()) return {room, write_int(room, integer())};
   if (text_encoding() == Encoding::raw) {
     const Blob* blob = load<Blob*>(p);
@@ -300,6 +318,7 @@ std::size_t Entry::memory_bytes(std::size_t samples) const {
   const char* begin = reinterpret_cast<const char*>(this);
   std::size_t bytes = static_cast<std::size_t>(payload() - begin) + payload_bytes();
   bytes = (bytes + 15) / 16 * 16;
+  if (is_cold()) return bytes;
   if (!is_string()) return bytes + values::memory_bytes(type(), body(), samples);
   if (encoding() == Encoding::raw) bytes += sizeof(Blob) + load<Blob*>(payload())->capacity;
   return bytes;
@@ -308,6 +327,7 @@ std::size_t Entry::memory_bytes(std::size_t samples) const {
 std::size_t Entry::free_effort() const {
   // Returning so many bytes to the kernel counts as much as freeing one part.
   constexpr std::size_t kPartBytes = std::size_t{128} << 10U;
+  if (is_cold()) return 1;
   if (!is_string()) return values::free_effort(type(), body());
   if (encoding() != Encoding::raw) return 1;
   const Blob* const blob = load<Blob*>(payload());
@@ -315,6 +335,7 @@ std::size_t Entry::free_effort() const {
 }
 
 std::uint64_t Entry::defragment(BlockMover& mover, std::uint64_t cursor) {
+  if (is_cold()) return 0;
   if (!is_string()) return values::defragment(type(), body(), mover, cursor);
   if (encoding() != Encoding::raw) return 0;
   Blob* blob = load<Blob*>(payload());

@@ -6,10 +6,11 @@
 //            embstr, raw_inline   the bytes themselves (their length is in the header)
 //            raw          a pointer to a Blob: strings that are long or that have grown
 //            (collections) a Body: pointer and encoding
+//            (a stub)     the ColdPlace of a value on disk (cold_segment.h)
 //          so that a key of 16 bytes with a value of 16 takes 40 bytes.
 // Vocabulary   *Access* is the 24 bits that eviction reads: seconds of last use, or (minutes,
 //              count) under an LFU policy. `raw_inline` is what OBJECT ENCODING calls raw, stored
-//              inline.
+//              inline. A stub has its key, type, expiry and access, but no encoding, text or body.
 // Invariants   An Entry never changes its address by itself: functions that may need another size
 //              return the (possibly moved) entry, and the caller must update the table.
 // Threads      None of its own: the thread that holds the lock of the entry's partition, or reads
@@ -22,12 +23,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/blob.h"
 #include "base/block_mover.h"
 #include "base/bytes.h"
 #include "base/integer_text.h"
 #include "base/time.h"
+#include "data/store/cold_place.h"
 #include "data/values/body.h"
 #include "data/values/type.h"
 
@@ -62,6 +65,7 @@ class Entry {
   // An empty collection, in its smallest encoding.
   static Entry* make_collection(Bytes key, values::Type type, UnixMs expiry = kNoExpiry);
   static Entry* make_copy(const Entry& other, Bytes new_key, UnixMs expiry);
+  static Entry* make_stub(Bytes key, const ColdValue& value, UnixMs expiry);
   // For EntryReader.
   static Entry* make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan);
   void end_reading(bool is_last);
@@ -74,6 +78,11 @@ class Entry {
 
   values::Type type() const { return static_cast<values::Type>(kind_ >> 4); }
   values::Encoding encoding() const { return is_string() ? text_encoding() : body().encoding(); }
+  bool is_cold() const { return (kind_ & kCold) != 0; }  // whether it is a stub
+  ColdValue cold() const {
+    DCHECK(is_cold());
+    return {load<ColdPlace>(payload()), type(), static_cast<values::Encoding>(inline_size_)};
+  }
   Bytes key() const {
     const char* p = after_header();
     if ((flags_ & kLongKey) != 0) [[unlikely]]
@@ -94,16 +103,26 @@ class Entry {
   }
 
   // Written by any thread that may read the entry, also during shared reads.
-  std::uint32_t access() const {
-    return std::atomic_ref(const_cast<std::uint32_t&>(access_)).load(std::memory_order_relaxed);
-  }
+  std::uint32_t access() const { return access_and_age() & 0xffffff; }
+  // This also makes the age 0.
   void set_access(std::uint32_t access) {
     std::atomic_ref(access_).store(access & 0xffffff, std::memory_order_relaxed);
   }
+  // Returns whether set_access() would change nothing.
+  bool has_access(std::uint32_t access) const { return access_and_age() == access; }
+  // How often the search for values that can move to disk has passed this one since its last use.
+  int age() const { return static_cast<std::int32_t>(access_and_age()) >> 24; }
+  void set_age(int age) {
+    std::atomic_ref(access_).store(access() | static_cast<std::uint32_t>(age) << 24,
+                                   std::memory_order_relaxed);
+  }
 
   // Collections: what the type's handle class works on.
-  values::Body& body() { return *reinterpret_cast<values::Body*>(payload()); }
-  const values::Body& body() const { return *reinterpret_cast<const values::Body*>(payload()); }
+  values::Body& body() { return const_cast<values::Body&>(std::as_const(*this).body()); }
+  const values::Body& body() const {
+    DCHECK(!is_cold());
+    return *reinterpret_cast<const values::Body*>(payload());
+  }
 
   // Strings. The view is valid until the entry changes; an integer is written into `room`.
   Bytes text(IntegerText& room) const;
@@ -144,7 +163,12 @@ class Entry {
   static constexpr std::uint8_t kMarked = 4;
   static constexpr std::uint16_t kInlineSizeMask = (1U << 13) - 1;
 
+  static constexpr std::uint8_t kCold = 8;  // in kind_
+
   Entry() = default;
+  std::uint32_t access_and_age() const {
+    return std::atomic_ref(const_cast<std::uint32_t&>(access_)).load(std::memory_order_relaxed);
+  }
   const char* after_header() const {
     return reinterpret_cast<const char*>(this + 1) + (has_expiry() ? sizeof(UnixMs) : 0);
   }
@@ -162,9 +186,9 @@ class Entry {
   void release_value();
 
   std::uint32_t access_ = 0;            // a memory location of its own: see set_access()
-  std::uint8_t kind_ = 0;               // type * 16, plus a string's encoding
+  std::uint8_t kind_ = 0;               // type * 16, plus a string's encoding or kCold
   std::uint8_t key_length_ = 0;         // unless kLongKey
-  std::uint16_t inline_size_ : 13 = 0;  // bytes of an integer or an inline string
+  std::uint16_t inline_size_ : 13 = 0;  // bytes of an integer or inline string; a stub's encoding
   std::uint16_t flags_ : 3 = 0;
 };
 static_assert(values::kTypeCount <= 16, "Entry::kind_ has four bits for the type");

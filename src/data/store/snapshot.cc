@@ -40,6 +40,14 @@ void SnapshotGuard::abandon(Walk& walk) {
   walk.sink_ = nullptr;
 }
 
+bool SnapshotGuard::has_halted_in(const Table& table, std::uint32_t number) {
+  if (!is_walking() || table.bucket_head(number).version == context_.version) return false;
+  const std::lock_guard lock(lock_);
+  return std::ranges::any_of(walks_, [&](const auto& walk) {
+    return walk->halt_.table == &table && walk->halt_.bucket == number;
+  });
+}
+
 void SnapshotGuard::on_detached(const TableSet& tables) {
   std::shared_ptr<Charge> charge;
   const auto is_it = [&](const Walk::Part& part) { return part.tables.get() == &tables; };

@@ -128,6 +128,8 @@ class SnapshotGuard final : public Preserver {
   // finish().
   void abandon(Walk& walk);
   bool is_walking() const { return context_.walking; }
+  // Returns whether a walk has stopped inside this bucket. The caller holds its partition.
+  bool has_halted_in(const Table& table, std::uint32_t number);
 
   const std::shared_ptr<TransferMemory>& memory() const { return memory_; }
   // The keyspace gives up these tables. If a walk has them, they are charged until it is destroyed.

@@ -147,6 +147,21 @@ Entry* Table::remove(const Slot& slot) {
   return entry;
 }
 
+void Table::exchange(const Slot& slot, Entry* entry) {
+  Entry* const old = slot.entry();
+  DCHECK(old->key() == entry->key() && old->type() == entry->type() &&
+         old->expiry() == entry->expiry() && (old->is_cold() || entry->is_cold()));
+  slot.at->set_entry(slot.index, entry);
+  Entry::destroy(old);
+}
+
+void Table::exchange_each(std::uint32_t number, const std::function<Entry*(Entry*)>& choose) {
+  for_each_slot(head(number), [&](Bucket& b, unsigned slot) {
+    if (Entry* const entry = choose(b.entry(slot)); entry != b.entry(slot))
+      exchange({&b, number, slot}, entry);
+  });
+}
+
 void Table::join(const TableContext& context) {
   const bool is_behind = context_->version != context.version;
   context_ = &context;

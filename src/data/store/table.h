@@ -82,6 +82,13 @@ class alignas(64) Table {
   // Takes the entry out; the caller owns it.
   Entry* remove(const Slot& slot);
 
+  // These two replace an entry by one that differs only in whether its value is on disk, and
+  // destroy the old one. That is no change of the key, so nobody hears of it. An entry that a walk
+  // has half saved must stay (SnapshotGuard::has_halted_in()).
+  void exchange(const Slot& slot, Entry* entry);
+  // `choose` returns its argument, or the replacement.
+  void exchange_each(std::uint32_t number, const std::function<Entry*(Entry*)>& choose);
+
   // Values that the table keeps account of: hashes with fields that expire, and each Rarity. Code
   // that changes the soonest expiry of a hash or the marks of a stream in place, or replaces the
   // value of an entry in the table, must report it; insert() and remove() do so by themselves.

@@ -41,13 +41,16 @@ static time_series::Series& series_in(const Entry& entry) {
   return *entry.body().as<time_series::Series>();
 }
 
+// No observer needs the value of a stub, and it has no fields that expire.
 void Table::announce_write(const Entry& entry) const {
+  if (entry.is_cold()) return;
   if (is_series(entry)) return owner_->labels_of(*this).run_watchers();
   if (ValueObserver* const observer = owner_->observer())
     observer->before_write(owner_->number_of(*this), entry);
 }
 
 void Table::note_value(const Entry& entry) {
+  if (entry.is_cold()) return is_opaque(entry.type()) ? count_rarities(entry, 1) : void();
   if (is_series(entry))
     owner_->labels_of(*this).add(series_in(entry), entry.key(), context_->secret);
   if (ValueObserver* const observer = owner_->observer())
@@ -57,6 +60,7 @@ void Table::note_value(const Entry& entry) {
 }
 
 void Table::forget_value(const Entry& entry) {
+  if (entry.is_cold()) return is_opaque(entry.type()) ? count_rarities(entry, -1) : void();
   if (is_series(entry)) owner_->labels_of(*this).remove(series_in(entry));
   if (ValueObserver* const observer = owner_->observer())
     observer->before_removal(owner_->number_of(*this), entry);

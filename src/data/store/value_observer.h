@@ -3,7 +3,7 @@
 //
 // Invariants   The TableSet owns its observer, which is therefore flushed, swapped and replaced
 //              together with the keys. Changes of strings, lists, sets and sorted sets, and writes
-//              to time series, are not reported.
+//              to time series, are not reported, and neither is anything about a stub.
 // Threads      The caller holds the lock of the table's partition.
 #pragma once
 
@@ -17,6 +17,8 @@ class ValueObserver {
  public:
   virtual ~ValueObserver() = default;
 
+  // Returns whether the value must stay in memory. The entry may be a stub.
+  virtual bool needs_value(const Entry& entry) const = 0;
   // The entry is new, and its value may not have been filled yet.
   virtual void on_insertion(std::uint32_t table, const Entry& entry) = 0;
   // The value or the expiry is about to change. One command may report that several times.

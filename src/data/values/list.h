@@ -74,6 +74,7 @@ class List : public ListView {
   // encoding that its size calls for.
   encodings::Quicklist& refill();
   void settle();
+  void become_quicklist();  // requires a listpack
 
   static void create(Body& body);
   static void destroy(Body body);
@@ -89,7 +90,6 @@ class List : public ListView {
   template <class Change>
   void change_pack(Change change);
   encodings::Quicklist& open_quicklist();
-  void become_quicklist();
   void shrink_to(std::size_t divisor);
 
   Body& home_;

@@ -1,3 +1,5 @@
+#include "commands/cold_record.h"
+#include "commands/cold_values.h"
 #include "data/persist/values.h"
 #include "data/values/list.h"
 #include "node/admin/debug_handlers.h"
@@ -12,7 +14,8 @@ const store::Entry* find_raw(Call& call, Bytes text) {
   store::Keyspace& keyspace = node_of(call).keyspace();
   const store::Key key = keyspace.key(text);
   const store::Table::Slot slot = keyspace.table(call.db.number(), key).find(text, key.hash);
-  return slot ? slot.entry() : nullptr;
+  if (!slot) return nullptr;
+  return slot.entry()->is_cold() ? copy_of_cold(call.db.context(), *slot.entry()) : slot.entry();
 }
 
 namespace {
@@ -59,7 +62,9 @@ Result<> debug_digest(Call& call) {
     visit_all(database, [&](const store::Entry& entry) {
       Digest one;
       one.mix(entry.key());
-      one.add_value(entry);
+      one.add_value(entry.is_cold()
+                        ? *commands::read_cold_value_now(entry, call.db.context().limits)
+                        : entry);
       all.add_unordered(one);
     });
   }
@@ -117,7 +122,7 @@ Result<> debug_populate(Call& call) {
   for (std::int64_t i = 0; i < *count; ++i) {
     const std::string text = fmt::format("{}:{}", prefix, i);
     const store::Key key = call.db.key(text);
-    if (call.db.place(key)) continue;
+    if (call.db.locate(key)) continue;
     std::string value = fmt::format("value:{}", i);
     if (*size > 0) value.resize(static_cast<std::size_t>(*size));
     call.db.set_string(key, store::StringValue::of(value));

@@ -3,6 +3,7 @@
 #include "node/admin/certificates.h"
 #include "node/admin/info_sections.h"
 #include "node/clients/access.h"
+#include "node/disk/data_disk.h"
 #include "node/families.h"
 #include "resp/modules.h"
 
@@ -21,6 +22,7 @@ struct Section {
 
 std::string modules_info(Node&) { return resp::describe_modules(); }
 std::string active_info(Node& node) { return node.active_site().info(); }
+std::string disk_info(Node& node) { return node.data_disk().info(); }
 std::string tls_info(Node& node) {
   return certificate_lines(node.certificates().left_at(node.env().unix_ms()));
 }
@@ -31,6 +33,7 @@ constexpr Section kSections[] = {
     {"tls", "TLS", if_any, tls_info},
     {"clients", "Clients", by_default, clients_info},
     {"memory", "Memory", by_default, memory_info},
+    {"disk", "Disk", if_any, disk_info},
     {"persistence", "Persistence", by_default, persistence_info},
     {"stats", "Stats", by_default, stats_info},
     {"replication", "Replication", by_default, replication_info},

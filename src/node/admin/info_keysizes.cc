@@ -51,7 +51,7 @@ std::string keysizes_info(Node& node) {
     std::array<std::map<std::uint64_t, std::uint64_t>, kSizeNames.size()>
         counts;  // by a power of two
     const auto count = [&](const store::Entry& entry) {
-      if (entry.type() <= values::Type::hash)
+      if (entry.type() <= values::Type::hash && !entry.is_cold())
         ++counts[std::to_underlying(entry.type())][std::bit_floor(size_of_value(entry))];
     };
     if (keys == 0) continue;

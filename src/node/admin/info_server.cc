@@ -85,7 +85,7 @@ std::string clients_info(Node& node) {
     input_max = std::max(input_max, totals.input_max);
     output_max = std::max(output_max, totals.output_max);
   }
-  const auto keys = node.interest().count_blocking_keys();
+  const auto keys = node.shared().interest.count_blocking_keys();
   const Pause::Summary pause = node.pause().summary(node.main_worker().loop().now());
   return fmt::format(
       "connected_clients:{}\r\ncluster_connections:{}\r\nmaxclients:{}\r\n"
@@ -98,8 +98,8 @@ std::string clients_info(Node& node) {
       node.cluster_driver() == nullptr ? 0 : node.cluster_driver()->links().figures().links.load(),
       node.settings().network.clients_max, input_max, output_max, held,
       node.shared().pubsub.count(dispatch::Topic::cached_keys), subscribed, watching,
-      node.interest().count_watched_keys(), keys.all, keys.when_gone, pause.reason, pause.actions,
-      pause.left_ms);
+      node.shared().interest.count_watched_keys(), keys.all, keys.when_gone, pause.reason,
+      pause.actions, pause.left_ms);
 }
 
 std::string cpu_info(Node& node) {

@@ -160,8 +160,9 @@ std::string loop_lines(Node& node, const NodeTotals& totals) {
       "instantaneous_eventloop_duration_usec:{}\r\n",
       node.replication().upstream().figures().failed_commands, totals.error_replies, totals.reads,
       totals.writes, totals.input_limit_disconnections, totals.output_limit_disconnections,
-      totals.turns, metrics.main_loop_busy_us(), metrics.to_us(totals.command_ticks),
-      turns_per_second, totals.turns == 0 ? 0 : metrics.main_loop_busy_us() / totals.turns);
+      totals.turns, metrics.main_loop_busy_us(),
+      node.env().has_real_time() ? metrics.to_us(totals.command_ticks) : 0, turns_per_second,
+      totals.turns == 0 ? 0 : metrics.main_loop_busy_us() / totals.turns);
 }
 
 // Replaces characters that would break a line of INFO by underscores.

@@ -96,6 +96,11 @@ std::size_t Connection::read(std::span<char> room) {
 
 // Called if a command is incomplete, or the client is blocked.
 void Connection::receive_more() {
+  // Reading would also find the end of the input, and close a client whose commands have not run.
+  if (awaits_disk_) {
+    is_muted_ = true;
+    return stream_->watch_readable(false);
+  }
   if (parser_.gathers_apart()) {
     const std::span<char> room = parser_.room();
     parser_.add(read(room.first(std::min(room.size(), kReadAtOnceMax))));
@@ -198,6 +203,7 @@ dispatch::Dispatcher::Outcome Connection::run_with(dispatch::Dispatcher& dispatc
   CHECK(outcome.consumed <= input.size());
   blocked_ = outcome.blocked;
   paused_ = outcome.paused;
+  awaits_disk_ = outcome.awaits_disk;
   if (!outcome.protocol_error.empty()) {
     protocol_error(outcome.protocol_error, input.substr(outcome.consumed));
     return outcome;
@@ -402,11 +408,12 @@ void Connection::on_writable() {
 void Connection::release() { retry(); }
 
 void Connection::retry() {
-  blocked_ = paused_ = answered_ = false;
+  blocked_ = paused_ = answered_ = awaits_disk_ = false;
   session_.last_used = worker_.loop().now();  // it could do nothing while it was blocked
   session_.unblock = nullptr;
   if (closing_) return;
-  if (pending_.size() > kHeldInputMax && !yielding_) stream_->watch_readable(true);
+  if ((std::exchange(is_muted_, false) || pending_.size() > kHeldInputMax) && !yielding_)
+    stream_->watch_readable(true);
   if (pending_.empty()) return flush_later();
   run(pending_.bytes(), true);
 }

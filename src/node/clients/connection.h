@@ -160,8 +160,9 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   bool blocked_ = false;
   bool answered_ = false;  // blocked, but the reply is in output()
   bool paused_ = false;
-  bool yielding_ = false;  // and reads nothing
-  bool writing_ = false;   // waits for room to write
+  bool awaits_disk_ = false, is_muted_ = false;  // the second: its socket is not watched for that
+  bool yielding_ = false;                        // and reads nothing
+  bool writing_ = false;                         // waits for room to write
   bool closing_ = false;
   bool flush_queued_ = false;
   ClientCensus::Record census_record_;

@@ -27,8 +27,9 @@ void SlotSizes::look() {
     const store::Table& table = keyspace.database(database_).table(slot_);
     const bool is_empty = table.size() == 0;
     for (int i = 0; i < kBucketsAtOnce && !is_empty && bucket_ < table.bucket_count(); ++i)
-      table.visit_bucket(bucket_++, false,
-                         [&](store::Entry& entry) { sum_ += entry.memory_bytes(kSamples); });
+      table.visit_bucket(bucket_++, false, [&](store::Entry& entry) {
+        sum_ += entry.memory_bytes(kSamples) + (entry.is_cold() ? entry.cold().place.size : 0);
+      });
     if (!is_empty && bucket_ < table.bucket_count()) return;
     bucket_ = 0;
     if (++database_ < keyspace.database_count()) return;

@@ -1,6 +1,6 @@
-// SlotSizes: how much memory the keys of each slot take. A walk through all keys, which takes a
-// hundredth of the worker's time, measures it again and again. So a figure is as old as a round:
-// half a minute per million keys.
+// SlotSizes: how much memory the keys of each slot take, with their values on disk. A walk through
+// all keys, which takes a hundredth of the worker's time, measures it again and again. So a figure
+// is as old as a round: half a minute per million keys.
 //
 // Threads   The main worker's.
 #pragma once

@@ -20,7 +20,7 @@
 
 #include "base/result.h"
 #include "data/log/offset.h"
-#include "node/replication/dropped_files.h"
+#include "node/storage/dropped_files.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::node {

@@ -45,12 +45,17 @@ void IncomingSnapshot::begin_pass() {
 // Returns whether the loader is to keep the keys.
 bool IncomingSnapshot::choose_way(std::optional<std::int64_t> announced_bytes) {
   const std::int64_t expected = announced_bytes.value_or(old_bytes_);
-  way_ = may_fit_ && transit_.has_room_for_copy(old_bytes_, expected) ? Way::beside : Way::spooled;
+  const Segments& disk = node_.data_disk().segments();
+  const bool has_disk_for_both = disk.totals().live_bytes <= std::max(disk.room(), 0L);
+  way_ = may_fit_ && has_disk_for_both && transit_.has_room_for_copy(old_bytes_, expected)
+             ? Way::beside
+             : Way::spooled;
   if (way_ == Way::beside) return true;
   node_.logger().notice(
       "The primary's data of about {} do not fit beside the {} of this replica within "
-      "memory-budget. The snapshot is therefore stored on disk and checked before it is loaded.",
-      memory_text(expected), memory_text(old_bytes_));
+      "{}. The snapshot is therefore stored on disk and checked before it is loaded.",
+      memory_text(expected), memory_text(old_bytes_),
+      has_disk_for_both ? "memory-budget" : "data-disk-size");
   return false;
 }
 

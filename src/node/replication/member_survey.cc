@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "client/transport/connection.h"
-#include "node/clients/worker.h"
+#include "node/clients/group_connection.h"
 
 namespace banyan::node {
 
@@ -36,24 +35,8 @@ class MemberSurvey::Link final : client::ConnectionHandler {
   }
 
   void open() {
-    const config::Settings& settings = node_.settings();
-    connection_ = std::make_unique<client::Connection>(
-        node_.main_worker().loop(),
-        Address{address_.host, static_cast<std::uint16_t>(address_.port), {}},
-        static_cast<client::ConnectionHandler&>(*this),
-        client::ConnectionSettings{
-            .connect = node_.connect_options(settings.tls.replication),
-            .replies = {.depth_max = 2, .bulk_max = 1024UL * 1024, .items_max = 32}});
-    // A server that has never been a replica often lacks masterauth, but has the group's password.
-    const std::string& password = settings.replication.primary_password.empty()
-                                      ? settings.security.password
-                                      : settings.replication.primary_password;
-    if (!password.empty()) {
-      std::vector<Bytes> words{"AUTH", password};
-      if (!settings.replication.primary_user.empty())
-        words.insert(words.begin() + 1, settings.replication.primary_user);
-      connection_->send(words, [](const resp::Value&) {});
-    }
+    connection_ = connect_to_member(node_, address_, *this,
+                                    {.depth_max = 2, .bulk_max = 1024UL * 1024, .items_max = 32});
   }
 
   void on_pong(const resp::Value& reply) {

@@ -104,6 +104,7 @@ void Replication::tick() {
   guardian_.tick();
   dropped_.tick();
   upstream_.tick();
+  hot_key_link_.tick();
   publish_freshness(node_, upstream_);
   lease_.tick();
   quorum_.tick();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/backup_ages.h"
+#include "node/disk/hot_key_link.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
@@ -125,6 +126,7 @@ class Replication final : private UpstreamOwner, private FailoverOwner, private 
   DroppedWrites dropped_;
   DataExchange exchange_{node_};
   Upstream upstream_;
+  HotKeyLink hot_key_link_{node_, upstream_.link()};
   PlannedFailover failover_;
   PrimaryLease lease_;
   Guardian guardian_;

@@ -153,6 +153,7 @@ Result<> note_backup(Call& call) {
 Result<> replconf(Call& call) {
   if (call.session.kind != SessionKind::normal) return {};
   if (call.size() > 1 && call.is(1, "backup")) return note_backup(call);
+  if (call.size() > 1 && call.is(1, "hot")) return list_hot_keys(call);
   Node& node = node_of(call);
   Connection& connection = *static_cast<ClientSession&>(call.session).connection;
   replication::feed::Actions actions;

@@ -80,6 +80,8 @@ void Upstream::tick() {
   // While we do not read, the primary is not at fault.
   if (is_paused_) on(link::SnapshotProgress{0});
   if (is_throttled_) on(link::StreamBytes{});
+  if (link_.is_up() && node_.data_disk().health().has_damage())
+    (void)give_up({Errc::io, "because a value cannot be read from its own disk"});
   if (!is_connected())
     relocation_.forget();
   else if (relocation_.has_moved(*socket_, primary_))
@@ -187,6 +189,7 @@ void Upstream::forget_stream() {
   }
   stream_.clear();
   parser_.reset();
+  fetcher_.reset();
   writes_.clear();
   block_.clear();
   block_bytes_ = 0;
@@ -210,6 +213,7 @@ void Upstream::read_rest() {
   if (link_.state() != replication::ReplicaLink::State::streaming) return;
   while (socket_ != nullptr && read_more()) {
   }
+  apply_rest();
 }
 
 // Returns false if there was nothing to read, or the link has ended.
@@ -224,6 +228,9 @@ bool Upstream::read_more() {
   if (got.status == IoResult::Status::would_block) return false;
   if (got.status != IoResult::Status::ok) {
     const bool failed = got.status == IoResult::Status::error;
+    const Stream* const socket = socket_.get();
+    apply_rest();
+    if (socket_.get() != socket) return false;
     on(link::Closed{failed ? Error(Errc::io, std::strerror(got.error)).describe() : ""});
     return false;
   }

@@ -18,6 +18,7 @@
 #include "client/transport/relocation.h"
 #include "data/log/history.h"
 #include "node/clients/worker.h"
+#include "node/disk/stream_fetcher.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/gathered_writes.h"
 #include "node/replication/incoming_snapshot.h"
@@ -144,6 +145,8 @@ class Upstream final : private StreamHandler {
   Result<> judge(std::span<const Bytes> words, const Error& error);
   bool give_up(const Error& cause);
   bool must_wait(std::span<const Bytes> words) const;
+  bool awaits_disk(std::span<const Bytes> words, Bytes rest);
+  void apply_rest();
   void forget_stream();
   void free_large_buffers();
 
@@ -162,7 +165,7 @@ class Upstream final : private StreamHandler {
   Address primary_;  // for which it was opened
   client::Relocation relocation_{worker_.loop()};
   bool is_compressed_ = false;
-  bool is_throttled_ = false;  // the stream is not read while Transit holds the writers
+  bool is_throttled_ = false;  // the stream is not read while it waits for memory or a disk
   std::string unsent_;
   replication::LineReader lines_;
   RecentTexts attempt_lines_;  // of the log, since data last arrived
@@ -186,6 +189,7 @@ class Upstream final : private StreamHandler {
   std::string stream_;     // received, not parsed
   GatheredWrites writes_;  // empty outside apply_stream()
   dispatch::PauseKind held_by_ = dispatch::PauseKind::none;
+  StreamFetcher fetcher_{node_};
   std::int64_t applied_ = 0;
   replication::Freshness freshness_;
   std::vector<std::vector<std::string>> block_;  // of a MULTI whose EXEC has not come

@@ -16,6 +16,7 @@ void Upstream::handle(const link::BeginSnapshot& action) {
   loader_options.lfu = worker_.dispatcher().context().lfu;
   loader_options.limits = worker_.dispatcher().context().limits;
   loader_options.env = &node_.env();
+  loader_options.disk = &node_.data_disk();
   incoming_ = std::make_unique<IncomingSnapshot>(node_, loader_options, !has_outgrown_room_);
   load_error_.clear();
   is_received_ = has_met_foreign_data_ = false;

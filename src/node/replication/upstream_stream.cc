@@ -72,6 +72,11 @@ void Upstream::apply_stream() {
     if (at >= next_attempt && !in_block_ && !apply_in_parallel(at, next_attempt)) return;
     words.clear();
     const auto parsed = parser_.parse(Bytes(stream_).substr(at), limits, words);
+    if (parsed == resp::RequestParser::Outcome::command && worker_.shared().cold_disk != nullptr &&
+        awaits_disk(words, Bytes(stream_).substr(at + parser_.consumed()))) [[unlikely]] {
+      parser_.give_again();
+      break;
+    }
     if (parsed == resp::RequestParser::Outcome::command && is_plain_write(words)) {
       at += parser_.consumed();
       writes_.add(words, parser_.consumed());
@@ -105,6 +110,20 @@ void Upstream::apply_stream() {
   CHECK(in_block_ == (block_bytes_ > 0));
   if (applied_ != before) freshness_.on_applied(worker_.loop().now());
   if (applied_ != before) on(link::StreamApplied{applied_});
+}
+
+// The commands of a transaction are applied together, so they wait at its EXEC.
+bool Upstream::awaits_disk(std::span<const Bytes> words, Bytes rest) {
+  if (words.empty() || (in_block_ && !equals_ignoring_case(words[0], "EXEC"))) return false;
+  return fetcher_.must_wait({session_.database, words, block_, rest});
+}
+
+// Writes that have arrived would be lost with the link, so they do not wait for the disk then.
+void Upstream::apply_rest() {
+  if (!fetcher_.is_waiting()) return;
+  fetcher_.set_urgent(true);
+  apply_stream();
+  fetcher_.set_urgent(false);
 }
 
 // Whether the command that was just parsed concerns nothing but its keys. Such commands are
@@ -154,9 +173,11 @@ bool Upstream::apply_writes() {
 
 // If a write of a parallel run fails, the data correspond to no position any more. Another kind of
 // server may well send commands that fail here, and has only one thread that writes, so its stream
-// is applied in order. A replica that evicts keys must be able to do so between any two writes.
+// is applied in order. A replica that evicts keys must be able to do so between any two writes,
+// and one with values on disk must be able to wait for them.
 bool Upstream::may_apply_in_parallel() const {
   if (!parallel_.is_possible() || !settings_.ignore_maxmemory ||
+      worker_.shared().cold_disk != nullptr ||
       link_.state() != replication::ReplicaLink::State::streaming)
     return false;
   return is_led_by_banyan(link_);
@@ -215,9 +236,12 @@ bool Upstream::go_on() {
     return false;
   if (is_reloading_ && !delay_.must_wait()) reload_some();
   resume();
-  if (worker_.shared().policy.pause < held_by_ && !stream_.empty()) apply_stream();
-  const bool is_held =
-      held_by_ != dispatch::PauseKind::none && !stream_.empty() && node_.transit().holds_writers();
+  if ((worker_.shared().policy.pause < held_by_ || fetcher_.may_go_on()) && !stream_.empty())
+    apply_stream();
+  constexpr std::size_t kWaitingBytesMax = 256UL * 1024;
+  const bool is_held = (held_by_ != dispatch::PauseKind::none && !stream_.empty() &&
+                        node_.transit().holds_writers()) ||
+                       (fetcher_.is_waiting() && stream_.size() > kWaitingBytesMax);
   if (std::exchange(is_throttled_, is_held) != is_held) socket_->watch_readable(!is_held);
   return is_reloading_ && !delay_.must_wait();
 }

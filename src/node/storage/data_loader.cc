@@ -113,7 +113,22 @@ Result<> DataLoader::on_select(std::uint64_t db) {
   return {};
 }
 
-Result<> DataLoader::on_resize(std::uint64_t, std::uint64_t) { return {}; }
+Result<> DataLoader::on_resize(std::uint64_t keys, std::uint64_t) {
+  if (maker_.spiller() != nullptr) maker_.spiller()->expect(keys);
+  return {};
+}
+
+// Our own snapshots define their indexes before the first key.
+void DataLoader::keep_indexed_values() {
+  for (const auto& [database, catalog] : catalogs_.by_database)
+    for (const auto& [name, entry] : catalog.entries()) {
+      if (entry.definition == nullptr) continue;
+      for (const std::string& prefix : entry.definition->prefixes)
+        maker_.spiller()->keep(
+            static_cast<unsigned>(database),
+            entry.definition->is_json ? values::Type::document : values::Type::hash, prefix);
+    }
+}
 
 void DataLoader::ask_whether_to_keep() {
   if (!keeps_keys_ || std::exchange(keeps_keys_, nullptr)(used_bytes_)) [[likely]]
@@ -128,7 +143,7 @@ std::optional<persist::LargeValue::Options> DataLoader::on_large_value(Bytes) {
 }
 
 Result<> DataLoader::on_key(const persist::RdbKey& key) {
-  ++keys_seen_;
+  if (++keys_seen_ == 1 && maker_.spiller() != nullptr) keep_indexed_values();
   ask_whether_to_keep();
   if (foreign_.note(database_, key) || foreign_.any()) [[unlikely]]
     return foreign_.has_enough() ? foreign_.verdict() : Result<>();

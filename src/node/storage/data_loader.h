@@ -89,6 +89,7 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_indexes(std::uint64_t db, std::span<const Bytes> command) override;
   Result<> on_last_key() override;
   Result<> on_end() override;
+  void keep_indexed_values();
   void ask_whether_to_keep();
 
   EntryMaker maker_;

@@ -33,6 +33,10 @@ EntryMaker::EntryMaker(const store::Keyspace& keyspace, const Options& options)
     : keyspace_(keyspace), options_(options) {
   for (unsigned i = 0; i < keyspace_.database_count(); ++i)
     content_.push_back(keyspace_.make_table_set_apart());
+  if (options.disk != nullptr && options.disk->segments().share() != 0) {
+    spiller_ = std::make_unique<LoadSpiller>(*options.disk);
+    disk_room_ = capacity_of_disk(options.disk->segments().share());
+  }
   yard_->maker = this;
   yard_->idle = options_.helpers;
 }
@@ -166,6 +170,7 @@ void EntryMaker::make(Run& run) {
     run.made[i].clear();
     if (i % kLocksPerTurn == 0) give_way();
   }
+  if (spiller_ != nullptr && !only_checks_) spiller_->on_inserted(count, content_, locks_);
   const std::lock_guard lock(yard_->lock);
   if (!done && !error_) error_ = std::move(done).error();
   figures_.keys_loaded += figures.keys_loaded;
@@ -212,11 +217,24 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
     entry->set_access(clock - static_cast<std::uint32_t>(*key.meta.idle_seconds));
   }
   if (only_checks_)
-    figures.checked_bytes +=
-        key.large != nullptr ? entry->memory_bytes() : measured_bytes(*entry, thread, before);
+    figures.checked_bytes += bytes_in_memory(
+        item, *entry,
+        key.large != nullptr ? entry->memory_bytes() : measured_bytes(*entry, thread, before));
+  else if (spiller_ != nullptr)
+    entry = spiller_->on_made(static_cast<unsigned>(item.database), entry);
   const store::Key place = keyspace_.key(entry->key());
   run.made[place.table % kLocks].push_back({entry, item.database, place});
   return {};
+}
+
+// Returns how much of the `bytes` of an entry that is only checked would stay in memory.
+std::size_t EntryMaker::bytes_in_memory(const Item& item, const store::Entry& entry,
+                                        std::size_t bytes) const {
+  constexpr std::size_t kStubBytes = 40;
+  const bool would_spill = spiller_ != nullptr &&
+                           spiller_->may_spill_new(static_cast<unsigned>(item.database), entry) &&
+                           (disk_room_ -= static_cast<std::int64_t>(entry.memory_bytes())) > 0;
+  return would_spill ? kStubBytes + entry.key().size() : bytes;
 }
 
 // Inserts many entries at once, so that the cache misses of their buckets overlap.

@@ -29,6 +29,7 @@
 #include "data/persist/large_value.h"
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
+#include "node/disk/load_spiller.h"
 #include "node/log/restored.h"
 
 namespace banyan::node {
@@ -42,7 +43,8 @@ class EntryMaker {
     UnixMs now = 0;
     values::EncodingLimits limits = {};
     std::vector<Loop*> helpers = {};
-    Env* env = nullptr;  // whose allocator measures the entries that are only checked
+    Env* env = nullptr;        // whose allocator measures the entries that are only checked
+    DataDisk* disk = nullptr;  // takes the values that do not fit into memory
   };
   using ExpiredKey = node::ExpiredKey;
   struct Figures {
@@ -68,6 +70,7 @@ class EntryMaker {
     return {options_.limits, options_.now, options_.keep_expired, only_checks_};
   }
 
+  LoadSpiller* spiller() { return spiller_.get(); }  // null if all values stay in memory
   Content& content() { return content_; }
   struct Counts {
     std::uint64_t loaded = 0, expired = 0, checked_bytes = 0;
@@ -113,6 +116,7 @@ class EntryMaker {
   std::unique_ptr<Run> take_spare();
   void make(Run& run);
   Result<> make_entry(const Item& item, Run& run, Figures& figures) const;
+  std::size_t bytes_in_memory(const Item& item, const store::Entry& entry, std::size_t bytes) const;
   Result<> insert(std::vector<Made>& made, std::size_t lock_number, Figures& figures);
   store::Table& table_of(const Made& made) {
     return content_[made.database]->table_to_fill(made.place.table);
@@ -122,6 +126,8 @@ class EntryMaker {
   const Options options_;
   Content content_;
   bool only_checks_ = false;
+  std::unique_ptr<LoadSpiller> spiller_;
+  mutable std::atomic<std::int64_t> disk_room_ = 0;  // for the values that are only checked
   std::mutex locks_[kLocks];
   std::unique_ptr<Run> run_;  // being filled
   Figures figures_;

@@ -7,6 +7,7 @@
 #include "commands/lfu.h"
 #include "dispatch/scripts.h"
 #include "node/clients/metrics.h"
+#include "node/disk/data_disk.h"
 #include "node/log/log_history.h"
 #include "node/search/search_driver.h"
 #include "node/storage/active_expiry.h"
@@ -47,8 +48,10 @@ void Eviction::on_settings(const DiskAccount& disk) {
   machine_.disk = disk_room(disk);
   budget_ = memory_budget(settings(), machine_);
   const std::int64_t limit = budget_.limit;
-  guard_.set_total(settings().is_automatic || settings().budget_bytes != 0 ? budget_.total : 0,
-                   limit);
+  // Stubs that take the place of values leave the allocator's pages partly empty.
+  const bool is_guarded =
+      settings().is_automatic || settings().budget_bytes != 0 || settings().disk_bytes != 0;
+  guard_.set_total(is_guarded ? budget_.total : 0, limit);
   const auto workers = static_cast<std::int64_t>(shares_.size());
   deletion_ = resp::by_server(settings().lazy_eviction ? "UNLINK" : "DEL");
   reserve_ = std::min<std::int64_t>(limit / 1024, 16 * 1024);
@@ -150,7 +153,10 @@ bool Eviction::is_in_charge(Instant now) const {
 std::int64_t Eviction::excess() const {
   const std::uint64_t used = node_.env().allocated_bytes();
   node_.metrics().note_used_bytes(used);
-  const std::int64_t excess = static_cast<std::int64_t>(used) - budget_.limit + guard_.reduction();
+  std::int64_t excess = static_cast<std::int64_t>(used) - budget_.limit + guard_.reduction();
+  // The policy then begins a little below the limit, so that writers need not wait for the disk.
+  if (DataDisk& disk = node_.data_disk(); disk.spiller().helps())
+    excess += budget_.limit / 20 - disk.segments().room();
   if (excess <= 0) return excess;
   const std::int64_t counted =
       excess - bytes_being_freed() - static_cast<std::int64_t>(bytes_not_counted());
@@ -200,13 +206,22 @@ std::uint64_t Eviction::interpreter_bytes() const {
 }
 
 bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
+  DataDisk& disk = node_.data_disk();
+  if (!disk.is_in_use()) return admit(dispatcher, allowance_max_);
+  const std::int64_t bytes = disk.spiller().on_demand(dispatcher.worker());
+  const bool is_admitted = admit(dispatcher, std::min(bytes, allowance_max_));
+  if (bytes == 0) dispatcher.memory().limit(true);  // the policy may apply when the writers go on
+  return is_admitted;
+}
+
+bool Eviction::admit(dispatch::Dispatcher& dispatcher, std::int64_t allowance_max) {
   dispatch::MemoryAllowance& allowance = dispatcher.memory();
   const Loop& loop = node_.workers()[dispatcher.worker()]->loop();
   const Instant now = loop.now();
   guard_.look(loop);
   if (is_exhausted(now)) return refuse(allowance, now);
   if (!is_enforced(now)) {
-    allowance.renew(allowance_max_);
+    allowance.renew(allowance_max);
     return true;
   }
   const std::int64_t excess = this->excess();
@@ -217,7 +232,7 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
     case Outcome::done:
       allowance.renew(excess > 0 ? reserve_
                                  : std::min(-excess / static_cast<std::int64_t>(shares_.size()),
-                                            allowance_max_));
+                                            allowance_max));
       return true;
     case Outcome::running:
       allowance.renew(round.freed / 2);
@@ -260,8 +275,11 @@ Result<> Eviction::admit_import(dispatch::Dispatcher& dispatcher) {
   Instant& admitted_at = shares_[dispatcher.worker()].import_admitted_at;
   if (admitted_at == now) return {};
   const bool has_limit = budget_.limit != 0;
+  DataDisk& disk = node_.data_disk();
   const bool has_room =
-      has_limit ? (!is_forbidden() && !has_failed_) || counted_bytes() < budget_.limit / 100 * 99
+      has_limit ? (!is_forbidden() && !has_failed_) ||
+                      (disk.spiller().helps() ? excess() < -budget_.limit / 100
+                                              : counted_bytes() < budget_.limit / 100 * 99)
                 : budget_.spare(counted_bytes()) > 0 && !guard_.is_short();
   if (has_room) admitted_at = now;
   if (has_room) return {};
@@ -414,6 +432,9 @@ bool Eviction::gather(commands::Context& context, Share& share) {
 }
 
 std::uint64_t Eviction::score(const store::Entry& entry, commands::Context& context) const {
+  // Evicting a stub frees little memory, and a disk that fails takes no other value in its place.
+  if (entry.is_cold() && node_.data_disk().spiller().is_failing()) [[unlikely]]
+    return 0;
   // These scores lie between those of LFU and the others, so the pool need not be cleared.
   if (has_common_order_.load(std::memory_order_relaxed)) [[unlikely]]
     return hash_bytes(entry.key(), {0x9e3779b97f4a7c15, 0xc2b2ae3d27d4eb4f}) >> 1;
@@ -457,6 +478,7 @@ std::int64_t Eviction::remove(dispatch::Dispatcher& dispatcher, const store::Can
     database.notify({.text = entry->key()}, commands::EventKind::evicted, "evicted");
     dispatcher.log_effects(candidate.database);
     freed = static_cast<std::int64_t>(entry->memory_bytes(kValueSamples));
+    if (entry->is_cold() && node_.data_disk().spiller().helps()) freed += entry->cold().place.size;
     database.dispose(entry);
   });
   const Ticks took = read_ticks() - began;

@@ -2,7 +2,7 @@
 //
 // Vocabulary   *Excess* is what is used beyond maxmemory. Memory that evicting cannot free is not
 //              counted, nor what is being freed already; docs/operation/memory.md lists
-//              both.
+//              both. While values can move to disk, the room that is left there is added.
 // How it works Each worker has an allowance of bytes, and asks when it is spent (make_room()). If
 //              memory is full, the worker evicts keys: a little more than the excess, so that it
 //              need not ask for each write. If that takes longer than maxmemory-eviction-tenacity
@@ -22,6 +22,7 @@
 #include "data/store/eviction_pool.h"
 #include "data/store/transfer_memory.h"
 #include "node/clients/worker.h"
+#include "node/disk/spiller.h"
 #include "node/node.h"
 #include "node/storage/disk_account.h"
 #include "node/storage/memory_budget.h"
@@ -74,6 +75,9 @@ class Eviction final : public dispatch::MemoryLimit {
   // Those, and what is kept for snapshots, replicas, the append-only file and other sites.
   std::uint64_t bytes_not_counted() const;
   std::int64_t counted_bytes() const;
+  MemoryLevel level() const {
+    return {counted_bytes() - bytes_being_freed(), budget_.limit - guard_.reduction()};
+  }
   // In the background: deleted values, and what the graphs of vectors no longer need.
   std::int64_t bytes_being_freed() const;
   // See SearchDriver::FindUsage and SearchDriver::tick().
@@ -108,6 +112,7 @@ class Eviction final : public dispatch::MemoryLimit {
   Machine::Files files() const;
   std::int64_t disk_room(const DiskAccount& disk) const;
   std::int64_t excess() const;  // negative: so many bytes are free
+  bool admit(dispatch::Dispatcher& dispatcher, std::int64_t allowance_max);
   Round evict(dispatch::Dispatcher& dispatcher, std::int64_t excess);
   std::int64_t reclaim_hidden(dispatch::Dispatcher& dispatcher);
   std::int64_t evict_one(dispatch::Dispatcher& dispatcher, Share& share);

@@ -26,7 +26,8 @@ DataLoader::Options Persistence::loader_options() const {
           .verify_checksum = s.persistence.rdb_checksum,
           .now = node_.env().unix_ms(),
           .limits = node_.main_worker().dispatcher().context().limits,
-          .helpers = loading_helpers(node_)};
+          .helpers = loading_helpers(node_),
+          .disk = &node_.data_disk()};
 }
 
 Result<> Persistence::start_loading() {

@@ -55,6 +55,7 @@ persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
 RdbWalk::RdbWalk(Node& node, const Options& options, UnixMs now)
     : keyspace_(node.keyspace()),
       spool_(node.transit().spool()),
+      cold_(node, spool_),
       losses_seen_(spool_.losses()),
       options_(with_possible_format(keyspace_, options)),
       now_(now),
@@ -90,6 +91,7 @@ void RdbWalk::abandon() {
   chunks_ = no_chunks();  // no writer is left
   aside_ = no_chunks();
   half_ = nullptr;
+  cold_.clear();
   std::ranges::move(kept_, std::back_inserter(written_));
   kept_.clear();
 }
@@ -137,6 +139,10 @@ void RdbWalk::select(std::string& out, unsigned database) {
 bool RdbWalk::on_entry(unsigned database, store::Entry& entry, std::size_t& work) {
   if (!options_.with_keys) [[unlikely]]
     return true;
+  if (entry.is_cold()) [[unlikely]] {
+    cold_.push(database, entry);
+    return true;
+  }
   if (work >= kUrgentWork && (half_ == &entry || store::is_worth_a_reader(entry))) [[unlikely]] {
     keep(database, entry);
     return true;
@@ -208,6 +214,26 @@ bool RdbWalk::write_kept() {
     kept_.pop_front();
   });
   return wrote;
+}
+
+// Writes one value that has come from the disk. The result is `awaited` if there is none, and the
+// walk has nothing better to do than to wait for one.
+RdbWalk::Cold RdbWalk::write_cold() {
+  bool is_inside_value = false;
+  walk_->locked([&] { is_inside_value = half_ != nullptr; });
+  if (is_inside_value) return Cold::postponed;
+  const bool is_complete = walk_->next_table() == nullptr;
+  const Result<ColdQueue::Value> value = cold_.next(is_complete);
+  if (!value) return lose(value.error()), Cold::postponed;
+  if (value->entry == nullptr)
+    return is_complete || cold_.is_long() ? Cold::awaited : Cold::postponed;
+  walk_->locked([&] {
+    begin_entry(chunks_.room(), value->database, *value->entry);
+    persist::ValueProgress progress;
+    std::size_t work = kUrgentWork;
+    CHECK(write_on(chunks_, *value->entry, progress, work));
+  });
+  return Cold::written;
 }
 
 // Writes the next piece of the site's state, which follows the last key. Returns false if there is
@@ -327,6 +353,10 @@ bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
     if (hand_out(false)) continue;
     if (delay != nullptr && delay->must_wait()) return false;
     if (write_kept()) continue;
+    if (const Cold cold = cold_.empty() ? Cold::postponed : write_cold(); cold != Cold::postponed) {
+      if (cold == Cold::awaited) return false;
+      continue;
+    }
     if (walk_->next_table() == nullptr) {
       if (write_site_state() || write_graphs()) continue;
       finish(worker);
@@ -362,7 +392,8 @@ void RdbWalk::write_piece(KeyDelay& delay) {
 }
 
 void RdbWalk::finish(Worker& worker) {
-  CHECK(half_ == nullptr && aside_.empty() && kept_.empty());
+  CHECK(half_ == nullptr && aside_.empty() && kept_.empty() && cold_.empty());
+  cold_.clear();
   walk_->locked([&] { CHECK(targets_.empty() || !outcome_ || walk_->keys_done() == keys_total_); });
   while (hand_out(true)) {
   }

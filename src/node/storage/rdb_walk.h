@@ -14,7 +14,8 @@
 //              one order and one selected database: everything is appended at its end, except for
 //              the rest of the half-written value, which needs no selection. A writer does not wait
 //              until a big value is written: the walk keeps a *reader* of it
-//              (data/store/entry_reader.h), and writes the value from there later.
+//              (data/store/entry_reader.h), and writes the value from there later. Values on disk
+//              are written later too, when they have been read (cold_queue.h).
 // Cost         step() runs for about its budget. It stops early while a target is behind, also in
 //              the middle of a value, so that a slow target costs time, not memory. (Buckets that
 //              writers save ahead of the walk are never held back.) A piece exceeds its limit by
@@ -39,6 +40,7 @@
 #include "data/store/entry_reader.h"
 #include "data/store/snapshot.h"
 #include "node/clients/worker.h"
+#include "node/storage/cold_queue.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/spool.h"
 #include "search/index/graph_writer.h"
@@ -80,8 +82,11 @@ class RdbWalk final : private store::SnapshotSink {
   void drop_target(RdbTarget& target);
   void abandon();  // drops all
 
-  // True if it could continue at once; false if it is over, a target is behind, or a delay is due.
+  // True if it could continue at once; false if it is over, a target is behind, a delay is due, or
+  // values must come from the disk first.
   bool step(Worker& worker, Duration budget, KeyDelay* delay = nullptr);
+  // For a caller that does not return to its loop between the steps. Call it before the first.
+  void block_for_disk() { cold_.block(); }
   bool is_over() const { return walk_ == nullptr; }
   std::uint64_t keys_total() const { return keys_total_; }
   std::uint64_t keys_done() const { return walk_ != nullptr ? walk_->keys_done() : keys_total_; }
@@ -120,6 +125,8 @@ class RdbWalk final : private store::SnapshotSink {
   bool on_entry(unsigned database, store::Entry& entry, std::size_t& work) override;
   void keep(unsigned database, store::Entry& entry);
   bool write_kept();
+  enum class Cold : std::uint8_t { written, postponed, awaited };
+  Cold write_cold();
   bool write_site_state();
   bool write_graphs();
   void select(std::string& out, unsigned database);
@@ -144,6 +151,7 @@ class RdbWalk final : private store::SnapshotSink {
 
   store::Keyspace& keyspace_;
   Spool& spool_;
+  ColdQueue cold_;
   std::uint64_t losses_seen_;  // of the spool
   Result<> outcome_;
   Options options_;

@@ -372,6 +372,7 @@ Result<> Snapshots::write_now(const Base& file) {
   TRY(target.writer, open(file));
   begin([] {}, std::nullopt, file.as_commands);
   walk_->add_target(target);
+  walk_->block_for_disk();
   while (!walk_->is_over()) {
     walk_->step(node_.main_worker(), 1s, &delay_);
     if (const Duration left = delay_.left(); left > Duration{0}) node_.env().main_loop().hang(left);

@@ -104,6 +104,7 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
             .aof = &aof_,
             .certain_replies = &certain_replies_,
             .certificates = &certificates_,
+            .data_disk = &data_disk_,
             .defragmentation = &defragmentation_,
             .durability = &certain_replies_,
             .eviction = &eviction_,
@@ -186,6 +187,7 @@ void Server::start_workers() {
 void Server::apply_budget() {
   transit_.disk().on_settings();
   eviction_.on_settings(transit_.disk());
+  data_disk_.on_settings(eviction_.budget().limit);
   lend_memory(eviction_.loans(client_memory_.total(), {}));
 }
 
@@ -239,6 +241,7 @@ Result<> Server::start() {
   TRY_DO(logs);
   TRY_DO(on_phase_(Phase::starting));
   if (!sentinel_) TRY_DO(snapshots_->locks().start());
+  TRY_DO(data_disk_.check(settings()));
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
   if (const Result<> configured = load_certificates(settings()); !configured)
     return fail(fmt::format("Cannot set up TLS. {}", configured.error().text()));
@@ -346,6 +349,7 @@ bool Server::end_turn() {
   const Worker::Inside inside(main_worker());  // INFO, alone, looks at all of these
   bool more = persistence_.step();
   more = snapshots_->step() || more;
+  more = data_disk_.on_turn() || more;
   more = active_site_.on_turn() || more;
   more = replication_->on_turn() || more;
   more = search_.on_turn(main_worker()) || more;
@@ -369,6 +373,7 @@ void Server::tick() {
     main_worker().dispatcher().change_alone([this] { shared_.script_cache.drop_old(); });
   watch_certificates();
   active_expiry_.tick(main_worker());
+  data_disk_.tick();
   eviction_.tick();
   transit_.tick();
   watch_disk();

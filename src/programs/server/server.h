@@ -22,6 +22,7 @@
 #include "node/clients/metrics.h"
 #include "node/clients/pause.h"
 #include "node/clients/slices.h"
+#include "node/disk/data_disk.h"
 #include "node/log/certain_replies.h"
 #include "node/migration/migration.h"
 #include "node/node.h"
@@ -134,6 +135,7 @@ class Server final : public Node {
   StatusPages status_pages_;
   ActiveExpiry active_expiry_;
   Eviction eviction_;
+  DataDisk data_disk_{*this, [this] { return eviction_.level(); }};
   Transit transit_{*this};
   Defragmentation defragmentation_{*this};
   SlowLog slow_log_;

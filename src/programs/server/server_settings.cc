@@ -237,6 +237,8 @@ void Server::check_memory_limit() {
       settings().memory.is_automatic && settings().memory.max_bytes == 0 && limit < most)
     logger_.notice("The limit would be {} if the disk of 'dir' were larger or had more free room.",
                    memory_text(most));
+  if (limit == 0 && settings().memory.disk_bytes != 0)
+    logger_.warning("data-disk-size has no effect, because there is no maxmemory.");
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
         "maxmemory is only {}, which is less than 1 MB. Check whether its value lacks a unit "
@@ -256,7 +258,7 @@ void Server::set_machine_memory(std::uint64_t bytes) {
 
 void Server::watch_disk() {
   DiskAccount::Facts facts;
-  facts.data_bytes = eviction_.counted_bytes();
+  facts.data_bytes = eviction_.counted_bytes() + data_disk_.segments().totals().live_bytes;
   facts.file_bytes = snapshots_->file_bytes();
   if (aof_.is_complete()) facts.aof_bytes = static_cast<std::int64_t>(aof_.figures().bytes);
   transit_.disk().tick(facts);
@@ -265,7 +267,8 @@ void Server::watch_disk() {
 }
 
 void Server::account_for_load(bool is_from_aof) {
-  transit_.disk().on_loaded(eviction_.counted_bytes(), is_from_aof);
+  transit_.disk().on_loaded(eviction_.counted_bytes() + data_disk_.segments().totals().live_bytes,
+                            is_from_aof);
   eviction_.on_loaded();
   follow_machine("What is known of the size of the files");
 }
@@ -281,6 +284,8 @@ void Server::follow_machine(Bytes change) {
 }
 
 void Server::add_settings_hooks() {
+  config_.on_change({"data-disk-size", "dir"},
+                    [this](Settings& wanted) { return data_disk_.check(wanted); });
   add_tls_hooks();  // before what listens with TLS
   add_network_hooks();
   add_file_hooks();

@@ -20,15 +20,19 @@ Index* Indexes::find(Bytes name) const {
   return named == nullptr ? nullptr : by_name_.at(named->first).get();
 }
 
+bool Indexes::needs_value(const store::Entry& entry) const {
+  bool is_covered = false;
+  prefixes_.for_each(
+      entry.key(), [&](const Index& index) { is_covered |= index.extractor().has_type_of(entry); });
+  return is_covered;
+}
+
 // Returns null if no index covers the entry. Otherwise the key has a record afterwards. If it had
 // one before, the queries that are reading rows have already saved its old one.
 Indexes::Record* Indexes::find_record(std::uint32_t table, const store::Entry& entry,
                                       bool captures) {
+  if (!needs_value(entry)) return nullptr;
   const Bytes key = entry.key();
-  bool is_covered = false;
-  prefixes_.for_each(
-      key, [&](const Index& index) { is_covered |= index.extractor().has_type_of(entry); });
-  if (!is_covered) return nullptr;
   const std::uint64_t hash = hash_bytes(key, keyspace_.secret());
   Pending& pending = pending_of(table);
   if (const auto number = pending.numbers.find(hash, [&](std::uint32_t each) {
@@ -109,8 +113,10 @@ void Indexes::update(std::span<const Listed> records, UnixMs now) {
   for (std::size_t i = 0; i < records.size(); ++i) {
     const store::Key key = records[i].first->key_of(*records[i].second);
     const store::Table::Slot slot = tables_.table(key.table).find(key.text, key.hash);
-    entries[i] = slot ? slot.entry() : nullptr;
-    if (slot && !entries[i]->is_string()) values::prefetch_contents(entries[i]->body());
+    // A value on disk is of a type that no index covers.
+    entries[i] = slot && !slot.entry()->is_cold() ? slot.entry() : nullptr;
+    if (entries[i] != nullptr && !entries[i]->is_string())
+      values::prefetch_contents(entries[i]->body());
   }
   for (std::size_t i = 0; i < records.size(); ++i)
     update(*records[i].first, *records[i].second, entries[i], now);

@@ -123,6 +123,7 @@ class Indexes final : public store::ValueObserver {
   using Listed = std::pair<const Pending*, const Record*>;
   static constexpr std::size_t kGroupSize = 32;
 
+  bool needs_value(const store::Entry& entry) const override;
   void on_insertion(std::uint32_t table, const store::Entry& entry) override;
   void before_write(std::uint32_t table, const store::Entry& entry) override;
   void before_removal(std::uint32_t table, const store::Entry& entry) override;

@@ -4,6 +4,7 @@
 
 #include "base/amounts.h"
 #include "base/yield_point.h"
+#include "commands/cold_record.h"
 
 namespace banyan::search {
 
@@ -61,6 +62,27 @@ std::optional<std::uint32_t> Scan::open(unsigned number) {
   return std::nullopt;
 }
 
+// Returns the stub itself if no index of the pass needs its value. While values can be on disk,
+// queries lock the partitions that they read, so the table may be changed here.
+const store::Entry& Scan::bring_back(std::uint32_t number, const store::Entry& stub,
+                                     std::int64_t& work) const {
+  constexpr std::int64_t kWorkOfRead = 5000;
+  bool is_needed = false;
+  prefixes_.for_each(stub.key(), [&](const Index& index) {
+    is_needed |=
+        index.first_scanned_field != Index::kNotScanned && index.extractor().has_type_of(stub);
+  });
+  if (!is_needed) return stub;
+  work -= kWorkOfRead;
+  auto& table = const_cast<store::Table&>(tables_.table(number));
+  const store::Table::Slot slot =
+      table.find(stub.key(), hash_bytes(stub.key(), keyspace_.secret()));
+  values::EncodingLimits limits;
+  limits.table_secret = keyspace_.secret();
+  table.exchange(slot, commands::read_cold_value_now(stub, limits).release());
+  return *slot.entry();
+}
+
 void Scan::advance(unsigned number, UnixMs now, std::int64_t& work,
                    std::unique_lock<std::shared_mutex>* lock) {
   constexpr std::int64_t kWorkOfVisit = 10;
@@ -80,9 +102,10 @@ void Scan::advance(unsigned number, UnixMs now, std::int64_t& work,
     });
   };
   std::uint64_t keys = 0;
-  const auto visit = [&](const store::Entry& entry) {
+  const auto visit = [&](const store::Entry& found) {
     ++keys;
     work -= kWorkOfVisit;
+    const store::Entry& entry = found.is_cold() ? bring_back(table, found, work) : found;
     prefixes_.for_each(entry.key(), [&](Index& index) {
       --work;
       const std::size_t first = index.first_scanned_field;

@@ -71,6 +71,8 @@ class Scan {
     constexpr std::int64_t kBytesOfSlice = 512L << 10;
     return taken_ == 0 ? 0 : std::max(kBytesOfSlice - left_, 0L);
   }
+  const store::Entry& bring_back(std::uint32_t number, const store::Entry& stub,
+                                 std::int64_t& work) const;
   void rewind();
   void end_pass();
   void fail_largest();

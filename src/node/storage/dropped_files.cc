@@ -1,4 +1,4 @@
-#include "node/replication/dropped_files.h"
+#include "node/storage/dropped_files.h"
 
 #include <fmt/core.h>
 
