@@ -99,12 +99,23 @@ groups:
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
           and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+          unless on (job, instance) redis_data_disk_ok == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
             {{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory and will
             refuse writes when it is full. Raise maxmemory, delete keys or add a shard.
+      - alert: BanyanDataDiskNearlyFull
+        expr: >-
+          redis_data_disk_value_bytes / (redis_data_disk_capacity_bytes > 0) > 0.9
+          and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The values of {{ $labels.instance }} fill {{ $value | humanizePercentage }} of their
+            room on disk. Raise data-disk-size, delete keys or add a shard.
       - alert: BanyanIndexFailed
         expr: redis_search_indexes_failed > 0
         for: 1m

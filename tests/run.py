@@ -14,6 +14,7 @@ import signal
 import subprocess
 import sys
 import traceback
+from collections.abc import Callable
 from contextlib import nullcontext
 from dataclasses import asdict
 from pathlib import Path
@@ -54,15 +55,17 @@ def run_one(path: Path, name: str) -> int:
         own_network.enter()
     crashes.watch_children()
     nodes = Nodes()
-    with nullcontext() if path.parent.name in ON_DISK else own_disk.in_memory(nodes.folder):
-        return run_with(nodes, path, name)
+    test = getattr(load(path), name)
+    needs_disk = path.parent.name in ON_DISK or hasattr(test, "needs_disk")
+    with nullcontext() if needs_disk else own_disk.in_memory(nodes.folder):
+        return run_with(nodes, test)
 
 
-def run_with(nodes: Nodes, path: Path, name: str) -> int:
+def run_with(nodes: Nodes, test: Callable[[Nodes], None]) -> int:
     # A test that is told to end at its limit still reports and cleans up.
     signal.signal(signal.SIGTERM, lambda *_: (_ for _ in ()).throw(OutOfTime("out of time")))
     try:
-        getattr(load(path), name)(nodes)
+        test(nodes)
         return 0
     except Skip as reason:
         print(reason)

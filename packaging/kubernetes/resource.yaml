@@ -103,6 +103,11 @@ spec:
                 x-kubernetes-int-or-string: true
                 pattern: '^([0-9 ]+([kKmMgG][iI]?[bB]?|[bB])?|[0-9]*[.]?[0-9]+([kMGT]|[KMGT]i|[eE][0-9]+))$'
                 minimum: 1048576
+              disk:
+                description: The room on each volume for values that do not fit into the memory, such as 20Gi.
+                x-kubernetes-int-or-string: true
+                pattern: '^([0-9 ]+([kKmMgG][iI]?[bB]?|[bB])?|[0-9]*[.]?[0-9]+([kMGT]|[KMGT]i|[eE][0-9]+))$'
+                minimum: 67108864
               image: {description: The container image. The default is that of the operator., type: string}
               groupName: {description: The name by which clients ask the Sentinels. The default is NAME.NAMESPACE., type: string}
               paused: {description: The operator reports on a paused resource but changes nothing., type: boolean}
@@ -137,7 +142,7 @@ spec:
                 type: object
                 properties:
                   size:
-                    description: The size of the volume of each server. The default is four times memory, and at least 1Gi.
+                    description: The size of the volume of each server. The default is four times memory plus 4.2 times disk, and at least 1Gi.
                     type: string
                     pattern: '^[0-9]+([.][0-9]+)?[MGT]i?$'
                   className: {description: The storage class of new claims., type: string}

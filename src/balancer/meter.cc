@@ -13,7 +13,7 @@ using operations::Survey;
 constexpr double kLinkBytesPerSecond = 125e6;
 
 double memory_limit_of(const Facts& facts) {
-  for (const std::int64_t limit : {facts.memory_max, facts.memory_budget, facts.machine_memory})
+  for (const std::int64_t limit : {facts.data_max(), facts.memory_budget, facts.machine_memory})
     if (limit > 0) return static_cast<double>(limit);
   return 1;
 }
@@ -50,7 +50,7 @@ std::string obstacle_in(const Survey& survey) {
 // Each replica must have room for the data too.
 Shard shard_of(const Survey& survey, const operations::Group& group, const Facts& facts) {
   Shard shard{{group.primary, facts.run_id, operations::join_slots(group.slots)}};
-  shard.load[Measure::memory] = static_cast<double>(facts.memory);
+  shard.load[Measure::memory] = static_cast<double>(facts.data());
   shard.capacity.all = {static_cast<double>(facts.workers), kLinkBytesPerSecond,
                         memory_limit_of(facts)};
   for (const std::string& address : group.nodes)

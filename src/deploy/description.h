@@ -86,6 +86,7 @@ struct Description {
   bool is_proxy_non_atomic = false;
   bool has_sentinels = true;           // false for a cluster and for a single server
   std::int64_t memory = 0;             // bytes of data in each server; 0: derived from its machine
+  std::int64_t disk = 0;               // data-disk-size
   std::vector<Setting> settings = {};  // with our defaults, sorted by name
   std::vector<User> users = {};        // the first is `default`
   std::optional<Tls> tls = {};

@@ -34,8 +34,28 @@ MemoryLimit limit_to_come(const View& view, const Seen& server) {
                   disk_of(server));
 }
 
-std::int64_t counted_bytes(const Seen& server) {
-  return server.facts.memory - server.figure("mem_not_counted_for_evict");
+struct Need {
+  std::int64_t bytes;
+  std::int64_t fixed;  // the part that cannot move to a disk
+
+  Need plus_fixed(std::int64_t more) const { return {bytes + more, fixed + more}; }
+};
+
+Need need_of(const Seen& server) {
+  return Need{server.facts.data(), server.facts.fixed_memory()}.plus_fixed(
+      -server.figure("mem_not_counted_for_evict"));
+}
+
+// The keys that leave a server are taken to be like those that stay.
+Need need_with(const std::vector<Move>& moves, const Seen& target, std::int64_t arriving) {
+  double fixed_share = 0;
+  for (const Move& move : moves)
+    if (const operations::Facts& source = move.source->facts; move.target == &target)
+      fixed_share = std::max(fixed_share, static_cast<double>(source.fixed_memory() + 1) /
+                                              static_cast<double>(source.data() + 1));
+  const Need present = need_of(target);
+  return {present.bytes + arriving,
+          present.fixed + static_cast<std::int64_t>(fixed_share * static_cast<double>(arriving))};
 }
 
 // The amount is rounded up, so that a plan or a status does not change with every write.
@@ -45,17 +65,21 @@ std::string amount_text(std::int64_t bytes) {
   return memory_text((bytes + step - 1) / step * step);
 }
 
-// Returns an empty text if the bytes fit, with a fiftieth to spare for clients.
-std::string overflow_of(const Seen& server, std::int64_t bytes, const MemoryLimit& limit,
-                        Bytes why) {
+// Returns an empty text if the bytes fit, with a fiftieth to spare for clients. A disk is of use
+// only while a tenth of the memory is left for values that can move.
+std::string overflow_of(const Seen& server, const Need& need, const MemoryLimit& limit, Bytes why) {
   using Evicts = MemoryLimit::Evicts;
-  if (bytes <= limit.bytes - limit.bytes / 50) return "";
-  return fmt::format("{} would {}, because it needs about {}{}, and its limit will be {}.",
-                     server.name,
-                     limit.evicts == Evicts::nothing    ? "refuse writes"
-                     : limit.evicts == Evicts::all_keys ? "evict keys"
-                                                        : "evict keys or refuse writes",
-                     amount_text(bytes), why, memory_text(limit.bytes));
+  const std::int64_t memory = limit.bytes - limit.bytes / 50;
+  const bool has_useful_disk = limit.disk > 0 && need.fixed <= limit.bytes / 10 * 9;
+  if (need.bytes <= memory + (has_useful_disk ? limit.disk : 0)) return "";
+  const std::int64_t bytes =
+      limit.disk > 0 && !has_useful_disk ? std::min(need.bytes, need.fixed / 9 * 10) : need.bytes;
+  return fmt::format(
+      "{} would {}, because it needs about {}{}, and its limit will be {}.", server.name,
+      limit.evicts == Evicts::nothing    ? "refuse writes"
+      : limit.evicts == Evicts::all_keys ? "evict keys"
+                                         : "evict keys or refuse writes",
+      amount_text(bytes), why, memory_text(limit.bytes + (has_useful_disk ? limit.disk : 0)));
 }
 
 std::string loss_of_server(const View& view, const Seen& server) {
@@ -70,7 +94,7 @@ std::string loss_of_server(const View& view, const Seen& server) {
   const MemoryLimit before = present_limit(server), next = limit_to_come(view, server);
   if (!next.is_tighter_than(before)) return "";
   const std::int64_t growth = std::max<std::int64_t>(next.backlog - before.backlog, 0);
-  return overflow_of(server, counted_bytes(server) + growth, next, "");
+  return overflow_of(server, need_of(server).plus_fixed(growth), next, "");
 }
 
 }  // namespace
@@ -104,11 +128,15 @@ Losses losses_of_moves(const View& view, bool counts_on_settings) {
     const std::int64_t arriving = arriving_bytes(moves, target);
     if (arriving == 0) continue;
     MemoryLimit limit = limit_to_come(view, target);
-    if (!counts_on_settings) limit.bytes = std::min(limit.bytes, present_limit(target).bytes);
+    if (!counts_on_settings) {
+      limit.bytes = std::min(limit.bytes, present_limit(target).bytes);
+      limit.disk = std::min(limit.disk, present_limit(target).disk);
+    }
     const std::int64_t backlog = std::clamp<std::int64_t>(
         limit.backlog - target.figure("mem_replication_backlog"), 0, arriving);
-    if (std::string loss = overflow_of(target, counted_bytes(target) + arriving + backlog, limit,
-                                       " with the slots that it receives");
+    if (std::string loss =
+            overflow_of(target, need_with(moves, target, arriving).plus_fixed(backlog), limit,
+                        " with the slots that it receives");
         !loss.empty())
       losses.push_back(std::move(loss));
   }

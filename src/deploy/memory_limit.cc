@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "deploy/settings.h"
+#include "node/disk/share.h"
 #include "node/storage/memory_budget.h"
 
 namespace banyan::deploy {
@@ -9,7 +10,7 @@ namespace banyan::deploy {
 bool MemoryLimit::is_tighter_than(const MemoryLimit& before) const {
   if (bytes == kNone && !is_unknown) return false;
   return bytes < before.bytes || bytes - backlog < before.bytes - before.backlog ||
-         evicts > before.evicts || (is_unknown && !before.is_unknown);
+         disk < before.disk || evicts > before.evicts || (is_unknown && !before.is_unknown);
 }
 
 MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk) {
@@ -31,6 +32,7 @@ MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk)
   return {
       .bytes = bytes <= 0 ? MemoryLimit::kNone : std::min(bytes, MemoryLimit::kNone),
       .backlog = std::min(parse_int(value("repl-backlog-size")).value_or(0), MemoryLimit::kNone),
+      .disk = node::capacity_of_disk(parse_int(value("data-disk-size")).value_or(0)),
       .evicts = policy.starts_with("allkeys")    ? Evicts::all_keys
                 : policy.starts_with("volatile") ? Evicts::expiring_keys
                                                  : Evicts::nothing,

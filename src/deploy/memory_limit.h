@@ -14,8 +14,9 @@
 namespace banyan::deploy {
 
 // The backlog is among them, because it takes its room from the keys.
-inline constexpr std::array<Bytes, 5> kLimitSettings = {
-    "maxmemory", "maxmemory-auto", "maxmemory-policy", "memory-budget", "repl-backlog-size"};
+inline constexpr std::array<Bytes, 6> kLimitSettings = {"maxmemory",         "maxmemory-auto",
+                                                        "maxmemory-policy",  "memory-budget",
+                                                        "repl-backlog-size", "data-disk-size"};
 inline bool is_limit_setting(Bytes name) { return std::ranges::count(kLimitSettings, name) > 0; }
 
 struct MemoryLimit {
@@ -23,6 +24,7 @@ struct MemoryLimit {
   enum class Evicts : std::uint8_t { nothing, expiring_keys, all_keys };
 
   std::int64_t bytes = kNone, backlog = 0;
+  std::int64_t disk = 0;  // for values, in addition to `bytes`
   Evicts evicts = Evicts::nothing;
   bool is_unknown = false;  // it depends on the size of the machine, and may be below `bytes`
 

@@ -10,6 +10,7 @@
 #include "deploy/accounts.h"
 #include "deploy/quantity.h"
 #include "deploy/settings.h"
+#include "node/disk/share.h"
 #include "options/crontab.h"
 #include "options/period.h"
 
@@ -126,19 +127,28 @@ void read_shape(const Keys& keys, Platform platform, Description& out) {
     keys.refuse("copies", "'durability: quorum' needs an odd number of copies, at least 3.");
 }
 
-void read_memory(const Keys& keys, Description& out) {
+// Returns 0 if the key is absent.
+std::int64_t read_amount(const Keys& keys, Bytes key) {
   constexpr std::int64_t kLeast = 1 << 20, kMost = std::int64_t{1} << 50;
-  if (keys.find("memory") == nullptr) return;
+  if (keys.find(key) == nullptr) return 0;
   std::string text;
-  keys.text("memory", text);
+  keys.text(key, text);
   std::string plain = lower(text);
   std::erase(plain, ' ');
   if (plain.ends_with("ib")) plain.pop_back();
   if (plain.ends_with('i')) plain.back() = 'b';  // Kubernetes writes Gi for what Redis calls gb
   const double quantity = std::min(parse_quantity(text).value_or(0), 2.0 * kMost);
-  out.memory = parse_memory(plain).value_or(static_cast<std::int64_t>(quantity));
-  if (out.memory < kLeast || out.memory > kMost)
-    keys.refuse("memory", fmt::format("'{}' is not an amount such as 512mb or 1.5Gi.", text));
+  const std::int64_t bytes = parse_memory(plain).value_or(static_cast<std::int64_t>(quantity));
+  if (bytes < kLeast || bytes > kMost)
+    keys.refuse(key, fmt::format("'{}' is not an amount such as 512mb or 1.5Gi.", text));
+  return bytes;
+}
+
+void read_room(const Keys& keys, Description& out) {
+  out.memory = read_amount(keys, "memory");
+  out.disk = read_amount(keys, "disk");
+  if (out.disk != 0 && out.disk < node::kDataDiskBytesMin)
+    keys.refuse("disk", "it must be at least 64mb.");
 }
 
 void read_users(const Keys& keys, Description& out) {
@@ -365,9 +375,10 @@ void read_for_kubernetes(const Keys& keys, Description& out) {
 }  // namespace
 
 Result<Description> read_description(const Tree& tree, Platform platform) {
-  Keys::Names known = {"mode",      "shards", "copies",  "durability",   "memory",
-                       "settings",  "users",  "tls",     "proxies",      "backup",
-                       "groupName", "proxy",  "balance", "balanceAfter", "balanceBusy"};
+  Keys::Names known = {"mode",    "shards",       "copies",      "durability",
+                       "memory",  "settings",     "users",       "tls",
+                       "proxies", "backup",       "groupName",   "proxy",
+                       "balance", "balanceAfter", "balanceBusy", "disk"};
   if (platform == Platform::machines)
     known.insert(known.end(),
                  {"name", "machines", "port", "sentinelPort", "proxyPort", "metricsPort"});
@@ -381,7 +392,7 @@ Result<Description> read_description(const Tree& tree, Platform platform) {
   read_shape(keys, platform, out);
   read_balance(keys, out);
   read_proxy(keys, out);
-  read_memory(keys, out);
+  read_room(keys, out);
   if (platform == Platform::machines) {
     keys.required_text("name", out.name);
     read_name(keys, "name", out.name);

@@ -19,6 +19,7 @@ Bytes objection_to(const config::Setting& setting, const Description& descriptio
   constexpr Bytes kOwned = "the deployment determines this setting.";
   constexpr std::pair<Bytes, Bytes> kPatterns[] = {
       {"maxmemory", "use the key 'memory'."},
+      {"data-disk-size", "use the key 'disk'."},
       {"repl-ack-mode", "use the key 'durability'."},
       {"requirepass*", "passwords are not part of a description."},
       {"availability-zone", "use the key 'zone' of a machine."},
@@ -90,6 +91,7 @@ std::map<Bytes, std::string> defaults_for(const Description& description, Platfo
   std::map<Bytes, std::string> defaults = {{"appendonly", "yes"},
                                            {"repl-backlog-size", std::to_string(backlog)}};
   if (description.memory != 0) defaults["maxmemory"] = std::to_string(description.memory);
+  if (description.disk != 0) defaults["data-disk-size"] = std::to_string(description.disk);
   if (description.memory == 0 || platform == Platform::kubernetes)
     defaults["maxmemory-auto"] = "yes";
   if (description.has_quorum) defaults["appendfsync"] = "always";
@@ -194,7 +196,8 @@ std::vector<std::string> settings_question(const Description& description, bool 
       "masteruser masterauth tls-cluster availability-zone repl-ack-mode replica-announce-ip "
       "cluster-enabled cluster-allow-replica-migration cluster-announce-ip "
       "cluster-announce-hostname described-settings acl-pubsub-default appendonly save maxmemory "
-      "maxmemory-auto maxmemory-policy memory-budget repl-backlog-size replica-priority";
+      "maxmemory-auto maxmemory-policy memory-budget repl-backlog-size replica-priority "
+      "data-disk-size";
   std::vector<std::string> words = {"CONFIG", "GET"};
   for (Bytes names : {kOfAll, is_sentinel ? kOfSentinels : kOfServers})
     while (!names.empty()) words.emplace_back(take_until(names, ' '));

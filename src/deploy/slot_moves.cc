@@ -65,7 +65,7 @@ std::optional<Move> make_move(std::vector<Holder>& holders, int filled) {
 
 std::int64_t data_bytes(const Seen& server) {
   if (server.facts.keys == 0) return 0;
-  std::int64_t bytes = server.facts.memory;
+  std::int64_t bytes = server.facts.data();
   for (const Bytes other : {"used_memory_startup", "mem_total_replication_buffers",
                             "mem_clients_normal", "mem_cluster_links"})
     bytes -= server.figure(other);

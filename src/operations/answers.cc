@@ -137,6 +137,23 @@ void take_search_field(Facts& facts, Bytes name, Bytes value) {
                              .memory = number_of(info_item(value, "memory"))});
 }
 
+void take_disk_field(Facts& facts, Bytes name, Bytes value) {
+  Facts::DataDisk& disk = facts.disk;
+  for (const auto& [its_name, field] : {std::pair("capacity", &disk.capacity),
+                                        {"values", &disk.values},
+                                        {"value_bytes", &disk.value_bytes},
+                                        {"movable_memory", &disk.movable_memory},
+                                        {"misses", &disk.misses},
+                                        {"waits", &disk.waits},
+                                        {"wait_usec", &disk.wait_us}})
+    if (name == its_name) *field = std::clamp<std::int64_t>(number_of(value), 0, INT64_MAX / 128);
+  if (name != "status") return;
+  disk.status = value;
+  if (value == "unwritable") facts.disk_error = "cannot move values to its disk";
+  if (value == "hanging") facts.disk_error = "gets no answer from the disk with its values";
+  if (value == "damaged") facts.disk_error = "cannot read a value from its disk";
+}
+
 void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   const struct {
     Bytes name;
@@ -161,6 +178,8 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {facts.is_replica ? "slave_repl_offset" : "master_repl_offset", facts.offset}};
   for (const auto& each : numbers)
     if (each.name == name) each.field = number_of(value);
+  if (constexpr Bytes kDisk = "data_disk_"; name.starts_with(kDisk))
+    take_disk_field(facts, name.substr(kDisk.size()), value);
   if (name == "used_cpu_sys" || name == "used_cpu_user")
     facts.cpu_ms += static_cast<std::int64_t>(parse_double(value).value_or(0) * 1000);
   if (name == "total_net_input_bytes" || name == "total_net_output_bytes")
@@ -264,6 +283,20 @@ Facts read_info(Bytes text) {
     facts.link_errors.insert(facts.link_errors.begin(),
                              {facts.primary, "", std::string(primary.error)});
   return facts;
+}
+
+std::int64_t Facts::fixed_memory() const {
+  return std::max<std::int64_t>(memory - disk.movable_memory, 0);
+}
+
+// The disk is of use only while a tenth of the memory is left for values that can move.
+std::int64_t Facts::data_max() const {
+  if (memory_max <= 0 || disk.capacity == 0) return memory_max;
+  const auto limit = static_cast<double>(memory_max);
+  const double by_keys =
+      static_cast<double>(data()) * 0.9 * limit / static_cast<double>(fixed_memory() + 1);
+  return static_cast<std::int64_t>(std::clamp(
+      by_keys, limit, std::max(limit, std::min(limit + static_cast<double>(disk.capacity), 1e18))));
 }
 
 const Facts::LinkError* Facts::link_error(Bytes peer) const {

@@ -48,6 +48,14 @@ struct Facts {
     std::string name, state;
     std::int64_t percent = 0, failures = 0, memory = 0;
   };
+  struct DataDisk {           // for values that do not fit into the memory
+    std::string status = {};  // empty if the server has never had data-disk-size
+    std::int64_t capacity = 0, values = 0, value_bytes = 0, movable_memory = 0;
+    std::int64_t misses = 0, waits = 0, wait_us = 0;  // since the server started
+
+    // Returns true if the disk, and not the memory, decides when the server is full.
+    bool is_the_limit() const { return status == "ok" || status == "full"; }
+  };
   std::string run_id = {}, version = {}, zone = {}, config_file = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
@@ -80,6 +88,7 @@ struct Facts {
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
   std::int64_t machine_memory = 0, memory_budget = 0;
+  DataDisk disk = {};
   // While it refuses writes for lack of memory: the name of the setting whose limit it has reached,
   // and the list of what takes the memory, the largest first.
   std::string full_limit = {}, memory_holders = {};
@@ -106,6 +115,10 @@ struct Facts {
   bool is_complete = false;
   bool is_in_quorum_mode = false, is_elected = false;
 
+  std::int64_t data() const { return memory + disk.value_bytes; }
+  std::int64_t fixed_memory() const;  // what cannot move to the disk
+  // Returns how far data() can grow with keys like the present ones, or 0 if there is no limit.
+  std::int64_t data_max() const;
   const LinkError* link_error(Bytes peer) const;  // null if there is none
 };
 Facts read_info(Bytes text);

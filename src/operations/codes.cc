@@ -121,9 +121,13 @@ constexpr CodeFacts kCodeTable[] = {
      "An active site has not finished copying data that it lost.",
      "Wait, and watch `ACTIVE STATUS`."},
     {Code::memory_full, "memory_full", Bearing::cause, Clause::none,
-     "A server has used more than 90 % of `maxmemory`, or has just refused writes at its "
-     "`memory-budget`. For a cache the first is a note.",
+     "A server has used more than 90 % of `maxmemory` or of its room for values on disk, or has "
+     "just refused writes at its `memory-budget`. For a cache the first is a note.",
      "Delete keys, or add capacity. After a refusal, the finding names what takes the memory."},
+    {Code::values_on_disk, "values_on_disk", Bearing::effect, Clause::none,
+     "A primary keeps [values on disk](data-on-disk.md). This note gives the room, the misses and "
+     "their latency.",
+     "If clients wait too often, give the servers more memory."},
     {Code::writes_refused, "writes_refused", Bearing::effect, Clause::none,
      "A primary answers writes with an error.",
      "Look it up under [error replies](troubleshooting.md#error-replies)."},

@@ -57,6 +57,7 @@ enum class Code : std::uint8_t {
   voter_incomplete,
   site_incomplete,
   memory_full,
+  values_on_disk,
   writes_refused,
   reads_refused,
   writes_delayed,

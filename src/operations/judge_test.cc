@@ -136,6 +136,32 @@ TEST_F(JudgeOfGroup, a_redis_that_refuses_writes_does_not_serve) {
   }
 }
 
+TEST_F(JudgeOfGroup, a_server_with_values_on_disk_is_full_when_the_disk_or_its_keys_say_so) {
+  const auto text_of = [&](Code code, Bytes status, int value_bytes) {
+    all.set_fields(server_on(1), fmt::format("serves_writes:1\nmaxmemory:500\nused_memory:480\n"
+                                             "data_disk_status:{}\ndata_disk_capacity:1000\n"
+                                             "data_disk_values:1\ndata_disk_value_bytes:{}\n",
+                                             status, value_bytes));
+    headline();
+    const auto found = std::ranges::find(all.verdict.findings, code, &Finding::code);
+    return found == all.verdict.findings.end() ? "" : found->text;
+  };
+  EXPECT_EQ(text_of(Code::memory_full, "ok", 800), "");
+  EXPECT_NE(text_of(Code::values_on_disk, "ok", 800), "");
+  EXPECT_TRUE(text_of(Code::memory_full, "ok", 950).contains("room for values on disk"));
+  EXPECT_TRUE(text_of(Code::memory_full, "few-values", 100).contains("maxmemory"));
+  EXPECT_TRUE(text_of(Code::disk_error, "unwritable", 100).contains("cannot move values"));
+}
+
+TEST(Facts, the_limit_of_the_data_includes_the_disk_as_far_as_the_keys_fit) {
+  Facts facts{.memory = 900, .memory_max = 1000};
+  EXPECT_EQ(facts.data_max(), 1000);
+  facts.disk = {.capacity = 50'000, .value_bytes = 9100, .movable_memory = 800};
+  EXPECT_EQ(facts.data_max(), 51'000);
+  facts.disk.movable_memory = 451;
+  EXPECT_EQ(facts.data_max(), 20'000);
+}
+
 TEST_F(JudgeOfGroup, a_full_server_gets_the_remedy_for_what_takes_its_memory) {
   const auto remedy_with = [&](Bytes limit, Bytes holders) {
     all.set_fields(server_on(1),

@@ -86,8 +86,24 @@ std::string memory_evidence(const Facts& facts) {
                      fmt::join(parts, ", "));
 }
 
+std::string disk_evidence(const Facts& facts) {
+  const Facts::DataDisk& disk = facts.disk;
+  std::string text = fmt::format("They take {}, and there is room for {}.",
+                                 memory_text(disk.value_bytes), memory_text(disk.capacity));
+  if (disk.waits > 0)
+    text += fmt::format(
+        " Since its start, clients have found {} keys, needed {} values from the disk, and waited "
+        "{} µs on average for it.",
+        facts.hits, disk.misses, disk.wait_us / disk.waits);
+  return text;
+}
+
 std::optional<Remedy> free_memory(const Scene& scene, const std::string& address) {
   const Facts& facts = scene.node(address).facts;
+  if (facts.disk.is_the_limit() && !has_reached_budget(facts))
+    return Remedy{scene.platform.is_kubernetes()
+                      ? "Delete keys, or raise 'disk' in the resource."
+                      : "Delete keys, or raise data-disk-size if the disk has room."};
   const Bytes more = scene.platform.is_kubernetes() ? "raise 'memory' in the resource"
                      : has_reached_budget(facts)
                          ? "raise memory-budget and the limit of its container if the machine has "

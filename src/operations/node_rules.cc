@@ -77,11 +77,21 @@ void judge_storage(const Scene& scene, const std::string& address, const Node& n
                               facts.dropped_file),
                   "",
                   {"Recover what you need from that file, and then delete it."}});
-  if (facts.memory_max > 0 && facts.memory > facts.memory_max / 10 * 9) {
+  if (facts.disk.values > 0 && !facts.is_replica)
+    to.push_back({Level::fine,
+                  Code::values_on_disk,
+                  address,
+                  address + " keeps values on its disk.",
+                  disk_evidence(facts),
+                  {"If clients wait too often, give it more memory."}});
+  const bool by_disk = facts.disk.is_the_limit();
+  if (by_disk ? facts.disk.value_bytes > facts.disk.capacity / 10 * 9
+              : facts.memory_max > 0 && facts.memory > facts.memory_max / 10 * 9) {
     const bool is_cache = !node.report.setting("maxmemory-policy").empty() &&
                           node.report.setting("maxmemory-policy") != "noeviction";
     to.push_back({is_cache ? Level::fine : Level::warn, Code::memory_full, address,
-                  address + " has used more than 90 % of its maxmemory.",
+                  fmt::format("{} has used more than 90 % of its {}.", address,
+                              by_disk ? "room for values on disk" : "maxmemory"),
                   is_cache ? "It evicts keys when it is full." : memory_evidence(facts),
                   end_refusal(scene, address, "OOM")});
   } else if (facts.full_limit == "memory-budget" && facts.writes_refusal.empty()) {

@@ -47,6 +47,12 @@ Remedy raise_memory(const Scene& scene, const std::string& address) {
 
 Remedy free_disk(const Scene& scene, const std::string& address) {
   const Platform& platform = scene.platform;
+  if (const Bytes status = scene.node(address).facts.disk.status;
+      status == "damaged" || status == "hanging")
+    return {status == "damaged" ? "Let a replica take over, or delete or overwrite the key that "
+                                  "its log names. Then check its disk."
+                                : "Let a replica take over, and check its disk.",
+            {platform.log(address)}};
   if (platform.is_kubernetes())
     return {"If its volume is full, raise 'storage.size' in the resource.",
             {platform.log(address)}};

@@ -48,6 +48,8 @@ Remedy end_refusal(const Scene& scene, const std::string& address, Bytes refusal
 // sentence, or an empty text. The second has no remedy if the data fill maxmemory.
 std::string memory_evidence(const Facts& facts);
 std::optional<Remedy> free_memory(const Scene& scene, const std::string& address);
+// Returns sentences about the room, the misses and their latency, for a server with values on disk.
+std::string disk_evidence(const Facts& facts);
 Remedy free_connections(const Scene& scene, const std::string& address);
 Remedy allow_promotion(const Scene& scene, const Group& group);
 // Lowers min-replicas-to-write to what the group has after one more failure.

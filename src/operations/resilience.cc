@@ -18,10 +18,13 @@ std::int64_t replicas_needed(const Node& node) {
 // A replica ignores its maxmemory until it is promoted. Full caches with limits that differ a
 // little lose no more than they evict anyway.
 bool is_too_small(const Node& replica, const Node& primary) {
-  const std::int64_t limit = replica.facts.memory_max, before = primary.facts.memory_max;
+  const auto limit_of = [](const Facts& its) {
+    return its.memory_max > 0 ? its.memory_max + its.disk.capacity : 0;
+  };
+  const std::int64_t limit = limit_of(replica.facts), before = limit_of(primary.facts);
   const bool evicts = replica.report.setting("maxmemory-policy").starts_with("allkeys");
   return limit > 0 && (before == 0 || before > limit) &&
-         replica.facts.memory > limit + (evicts ? limit / 10 : 0);
+         replica.facts.data() > limit + (evicts ? limit / 10 : 0);
 }
 
 struct Consequence {

@@ -62,6 +62,18 @@ def test_less_memory_evicts_only_with_consent(nodes: Nodes):
         assert shop.apply().startswith("Nothing differs")
 
 
+def test_the_disk_counts_as_room_for_the_data_and_for_arriving_slots(nodes: Nodes):
+    with Shop(nodes, mode="cluster", copies=1, shards=3, memory="16mb", disk="256mb") as shop:
+        shop.roll_out()
+        for unit in primaries(shop):
+            fill(shop, unit, tags_of(shop, unit)[:150], 300_000)
+        assert "At risk" not in shop.roll_out(shards=4) and count_keys(shop) == 450
+        shop.edit(disk=None).install()
+        assert "would refuse writes" in shop.run("apply", "--yes", code=1)
+        assert "At risk" not in shop.roll_out(disk="128mb")
+        assert shop.call(primaries(shop)[0], "CONFIG", "GET", "data-disk-size")[1] == b"134217728"
+
+
 def test_a_policy_that_evicts_needs_consent_on_a_full_server(nodes: Nodes):
     with Shop(nodes, copies=2, memory="16mb") as shop:
         shop.roll_out()
@@ -208,3 +220,6 @@ for test in (test_less_memory_evicts_only_with_consent,
              test_a_group_takes_writes_while_its_sentinels_move,
              test_a_server_without_slots_redirects_its_clients_before_it_ends):
     test.limit_s = 180
+
+
+test_the_disk_counts_as_room_for_the_data_and_for_arriving_slots.needs_disk = True

@@ -60,7 +60,13 @@ CASES: dict[str, list[Series]] = {
         {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100} | NO_EVICTION,
         {"redis_memory_used_bytes": 85, "redis_memory_max_bytes": 100} | NO_EVICTION,
         {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 0} | NO_EVICTION,
-        {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100} | PRIMARY],
+        {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100} | PRIMARY,
+        {"redis_memory_used_bytes": 95, "redis_memory_max_bytes": 100, "redis_data_disk_ok": 1}
+        | NO_EVICTION],
+    "DataDiskNearlyFull": [
+        {"redis_data_disk_value_bytes": used, "redis_data_disk_capacity_bytes": room} | policy
+        for used, room, policy in ((95, 100, NO_EVICTION), (85, 100, NO_EVICTION),
+                                   (95, 0, NO_EVICTION), (95, 100, PRIMARY))],
     "IndexFailed": pair("redis_search_indexes_failed", 1, 0),
     "IndexRejectsKeys": pair("redis_search_errors_indexing_failures", GROWING, 7),
     "PersistenceFailing": pair("redis_aof_last_write_status", 0, 1, redis_rdb_last_bgsave_status=1),
@@ -188,7 +194,7 @@ def is_healthy(port: int) -> bool:
 
 
 def test_the_rules_fit_the_metrics_of_real_programs(nodes: Nodes):
-    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan(data_disk_size="64mb")
     primary.call("FT.CREATE", "books", "SCHEMA", "title", "TEXT")
     replica.follow(primary)
     of_sentinel, of_proxy, of_relay = free_port(), free_port(), free_port()
@@ -229,3 +235,4 @@ def test_the_rules_fit_the_metrics_of_real_programs(nodes: Nodes):
 
 test_each_rule_fires_when_it_should_and_only_then.limit_s = 120
 test_the_rules_fit_the_metrics_of_real_programs.limit_s = 180
+test_the_rules_fit_the_metrics_of_real_programs.needs_disk = True

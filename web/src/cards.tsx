@@ -6,6 +6,7 @@ import { Mark, levelOf, stateOf } from "./marks";
 import { followersOf, isFresh, wasPrimary } from "./places";
 import type { Follower, Grid, Row } from "./places";
 import { nodeLink } from "./route";
+import { spills } from "./store";
 import type { Group, Node } from "./store";
 import * as text from "./text";
 
@@ -50,6 +51,7 @@ export function NodeTags({ node }: { node: Node }) {
 function NodeCard({ node, group }: { node: Node; group: Group }) {
   const isUp = stateOf(node) === "up";
   const { memory_bytes: used, memory_max_bytes: limit } = node;
+  const level = spills(node) ? "" : fullness(used, limit);
   const former = wasPrimary(node, group) ? "former" : "";
   return (
     <a class={`card ${levelOf(node)} ${former}`} href={nodeLink(node.address)} title={node.address}>
@@ -71,7 +73,7 @@ function NodeCard({ node, group }: { node: Node; group: Group }) {
       )}
       <div class="tags"><NodeTags node={node} /></div>
       {isUp && !!limit && (
-        <meter class={fullness(used, limit)} value={used ?? 0} max={limit} aria-hidden="true" />
+        <meter class={level} value={used ?? 0} max={limit} aria-hidden="true" />
       )}
     </a>
   );

@@ -8,6 +8,7 @@ import { usePoll } from "./poll";
 import type { Polled } from "./poll";
 import { currentRange, fixedRange, isByNode, rangeWords, zoomTo } from "./range";
 import { nodeLink } from "./route";
+import { spills } from "./store";
 import type { Figures, Store } from "./store";
 import * as text from "./text";
 
@@ -155,6 +156,8 @@ function Tile({ history, measure }: { history: History; measure: Measure }) {
   const figures = node ?? history.store.summary!.totals;
   const present = figures[measure];
   const limit = measure === "memory_bytes" ? (figures.memory_max_bytes ?? 0) : 0;
+  const hasDisk = node ? spills(node) : [...history.store.nodes.values()].some(spills);
+  const level = hasDisk ? "" : fullness(present, limit);
   const curve = curveOf(history, measure, limit);
   const tools = measure === "requests_per_s" ? (figures.tool_requests_per_s ?? null) : null;
   const isBlank = history.polled.reply && knownValues(curve).length === 0;
@@ -165,7 +168,7 @@ function Tile({ history, measure }: { history: History; measure: Measure }) {
         {tools !== null && <small class="tools" title={TOOLS}>tools {text.rate(tools)}</small>}
         {!node && ofAll && <small>{ofAll}</small>}
         {limit > 0 && (
-          <meter class={fullness(present, limit)} value={present ?? 0} max={limit} aria-hidden />
+          <meter class={level} value={present ?? 0} max={limit} aria-hidden />
         )}
         <div class={node && node.state !== "up" ? "stale" : ""}>
           <strong>{show(present)}</strong> {limit > 0 && <small>of {text.bytes(limit)}</small>}

@@ -11,6 +11,7 @@ import type { Column } from "./parts";
 import { followersOf } from "./places";
 import { nodeLink, query, setQuery } from "./route";
 import { NewReplica, Servers } from "./servers";
+import { spills } from "./store";
 import type { Node, Store } from "./store";
 import * as text from "./text";
 
@@ -19,6 +20,7 @@ function NodeFacts({ node, store, group }: { node: Node; store: Store; group: st
     lines.length > 0 ? lines.map((line) => <div><Linked words={line} store={store} /></div>) : "";
   const isReplica = node.role === "replica";
   const behind = `${text.millis(node.lag_ms)}, ${text.bytes(node.behind_bytes)}`;
+  const disk = `${text.count(node.disk_values ?? null)} values`;
   const replicas = [...store.nodes.values()].filter(
     (each) => each.role === "replica" && each.primary === node.address,
   );
@@ -36,6 +38,7 @@ function NodeFacts({ node, store, group }: { node: Node; store: Store; group: st
         ["Replicas", list(replicas.map((each) => each.address).sort(byName))],
         ["Other sites", list(followers("site"))],
         ["Relays", list(followers("relay"))],
+        ["On disk", node.disk_status ? `${disk} (${node.disk_status})` : ""],
         ["Zone", node.zone],
         ["Version", node.version],
         ["Started", node.started === null ? "" : text.clock(node.started)],
@@ -77,18 +80,30 @@ function Details({ node, store }: { node: Node; store: Store }) {
   );
 }
 
-function Memory({ node: { memory_bytes: used, memory_max_bytes: limit } }: { node: Node }) {
+function Room(props: { used: number | null; limit: number | null; warns: boolean }) {
+  const { used, limit, warns } = props;
   if (used === null || !limit) return <>{text.bytes(used)}</>;
+  const level = warns ? fullness(used, limit) : "";
   return (
     <div title={text.memory(used, limit)}>
-      <Share part={used} whole={limit} level={fullness(used, limit)}>{text.bytes(used)}</Share>
+      <Share part={used} whole={limit} level={level}>{text.bytes(used)}</Share>
     </div>
   );
 }
 
+const DISK_COLUMNS: Column<Node>[] = [
+  {
+    ...figure<Node>("On disk", (node) => node.disk_bytes ?? null, text.bytes),
+    cell: (node) => <Room used={node.disk_bytes ?? null} limit={node.disk_max_bytes ?? 0} warns />,
+  },
+  figure("Disk reads/s", (node) => node.disk_misses_per_s ?? null, text.count),
+  figure("Disk wait", (node) => node.disk_wait_us ?? null, text.micros),
+];
+
 function columnsOf(store: Store, groupOf: (node: Node) => string): Column<Node>[] {
   const words = (name: string, of: (node: Node) => string) => ({ name, cell: of, order: of });
   const hasZones = [...store.nodes.values()].some((node) => node.zone);
+  const hasDisks = [...store.nodes.values()].some((node) => node.disk_status);
   // The figures of a silent node are as old as its state.
   const age = (node: Node) => (node.state === "up" ? "" : `, ${text.length(node.since)}`);
   const state = (node: Node) =>
@@ -113,8 +128,11 @@ function columnsOf(store: Store, groupOf: (node: Node) => string): Column<Node>[
     figure("Lag", (node) => node.lag_ms, text.millis),
     {
       ...figure<Node>("Memory", (node) => node.memory_bytes, text.bytes),
-      cell: (node) => <Memory node={node} />,
+      cell: (node) => (
+        <Room used={node.memory_bytes} limit={node.memory_max_bytes} warns={!spills(node)} />
+      ),
     },
+    ...(hasDisks ? DISK_COLUMNS : []),
     figure("Keys", (node) => node.keys, text.count),
     figure("Clients", (node) => node.clients, text.count),
     figure(

@@ -28,6 +28,13 @@ export interface Node extends Figures {
   loading: boolean;
   behind_bytes: number | null;
   memory_max_bytes: number | null;
+  // Only a server that has data-disk-size has these.
+  disk_status?: string;
+  disk_values?: number;
+  disk_bytes?: number;
+  disk_max_bytes?: number;
+  disk_misses_per_s?: number | null;
+  disk_wait_us?: number | null;
   version: string;
   zone: string;
   started: number | null;
@@ -37,6 +44,9 @@ export interface Node extends Figures {
   sites: { name: string; state: string; lag_ms: number | null }[];
   relays: { address: string; lag_ms: number | null }[];
 }
+
+// While values can move to the disk, the memory is meant to be nearly full.
+export const spills = (node: Node) => node.disk_status === "ok";
 
 export interface Proxy {
   address: string;

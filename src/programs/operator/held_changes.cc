@@ -40,7 +40,8 @@ bool is_tighter(const deploy::Description& next, const deploy::Description& befo
 }  // namespace
 
 Object with_costly_keys_of(const Object& accepted, Object spec) {
-  take_members(accepted, spec, [](Bytes key) { return key == "memory" || key == "resources"; });
+  take_members(accepted, spec,
+               [](Bytes key) { return key == "memory" || key == "disk" || key == "resources"; });
   take_members(at(accepted, "settings"), member_for_change(spec, "settings"), [](Bytes key) {
     return deploy::is_limit_setting(lower(key)) || lower(key) == "appendonly" ||
            lower(key) == "save";

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "deploy/reading.h"
+#include "node/disk/share.h"
 #include "node/storage/memory_budget.h"
 
 namespace banyan::kubernetes {
@@ -59,14 +60,16 @@ const Object& Resource::given_resources(Bytes role) const {
 }
 
 // A volume holds a snapshot, an append-only file that may grow to twice the data, and the file that
-// replaces it.
+// replaces it. With `disk` there are more data, and also the files of their cold values.
 std::string Resource::volume_size() const {
   constexpr std::int64_t kGibibyte = 1 << 30;
   if (!description.storage_size.empty()) return description.storage_size;
   const std::int64_t data = description.memory != 0
                                 ? description.memory
                                 : node::MemoryBudget{description.container_bytes}.for_data();
-  return fmt::format("{}Gi", std::max<std::int64_t>((4 * data + kGibibyte - 1) / kGibibyte, 1));
+  const std::int64_t bytes =
+      4 * (data + node::capacity_of_disk(description.disk)) + description.disk;
+  return fmt::format("{}Gi", std::max<std::int64_t>((bytes + kGibibyte - 1) / kGibibyte, 1));
 }
 
 std::vector<deploy::Member> Resource::members_of(const Set& set) const {

@@ -50,6 +50,7 @@ TEST(Spec, names_what_does_not_go_together) {
 TEST(Spec, derives_the_volume_from_the_memory) {
   EXPECT_EQ(resource_with("{}").volume_size(), "1Gi");
   EXPECT_EQ(resource_with(R"({"memory":"1.3Gi"})").volume_size(), "6Gi");
+  EXPECT_EQ(resource_with(R"({"memory":"1Gi","disk":"10Gi"})").volume_size(), "46Gi");
   EXPECT_EQ(resource_with(R"({"resources":{"limits":{"memory":"27Gi"}}})").volume_size(), "83Gi");
   EXPECT_EQ(resource_with(R"({"memory":"8Gi","storage":{"size":"9Gi"}})").volume_size(), "9Gi");
 }

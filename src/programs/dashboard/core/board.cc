@@ -82,6 +82,13 @@ void write_node(json::Writer& out, const std::string& address, const Node& node,
                {"zone", facts.zone},
                // Rounded to the minute, because the two clocks never agree to the second.
                {"started", figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000)}});
+  if (const Facts::DataDisk& disk = facts.disk; !disk.status.empty())
+    out.members({{"disk_status", disk.status},
+                 {"disk_values", disk.values},
+                 {"disk_bytes", disk.value_bytes},
+                 {"disk_max_bytes", disk.capacity},
+                 {"disk_misses_per_s", rounded(load.disk_misses_per_s)},
+                 {"disk_wait_us", rounded(load.disk_wait_us)}});
   write_load(out, load);
   out.end_object();
 }

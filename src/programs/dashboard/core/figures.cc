@@ -41,7 +41,10 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
                                                    .hits = facts.hits,
                                                    .misses = facts.misses,
                                                    .evictions = facts.evictions,
-                                                   .errors = facts.errors});
+                                                   .errors = facts.errors,
+                                                   .disk_misses = facts.disk.misses,
+                                                   .disk_waits = facts.disk.waits,
+                                                   .disk_wait_us = facts.disk.wait_us});
   // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate of its
   // requests includes those of tools, so it is used only if nothing better can follow.
   if (before.time == 0 || before.time > node.heard || before.run_id != facts.run_id ||
@@ -64,6 +67,10 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
   load[Measure::evictions] = rate(&Counters::evictions);
   load[Measure::errors] = rate(&Counters::errors);
   load[Measure::hits] = percent_of(counters.hits_per_s, counters.lookups_per_s);
+  load.disk_misses_per_s = rate(&Counters::disk_misses);
+  const double waits = rate(&Counters::disk_waits);
+  load.disk_wait_us =
+      waits > 0 ? std::optional(rate(&Counters::disk_wait_us) / waits) : std::nullopt;
 }
 
 void Figures::look(const Survey& survey, const Latencies& latencies) {

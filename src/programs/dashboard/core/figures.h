@@ -45,6 +45,8 @@ inline constexpr std::array kMeasureNames = {
 
 struct Load {
   std::array<std::optional<double>, kMeasureNames.size()> values = {};
+  std::optional<double> disk_misses_per_s = {},
+                        disk_wait_us = {};  // the history does not keep these
 
   std::optional<double>& operator[](Measure measure) {
     return values.at(static_cast<std::size_t>(measure));
@@ -69,6 +71,7 @@ class Figures {
     UnixMs time = 0;
     std::int64_t commands = 0, tool_commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0,
                  errors = 0;
+    std::int64_t disk_misses = 0, disk_waits = 0, disk_wait_us = 0;
     double hits_per_s = 0, lookups_per_s = 0;
   };
 
