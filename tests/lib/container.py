@@ -1,7 +1,7 @@
 """Servers whose memory the kernel limits, as in a container."""
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -25,27 +25,40 @@ def set_limit(node: Node, limit_bytes: int) -> None:
 
 
 @contextmanager
-def contained(nodes: Nodes, limit_bytes: int, **settings: object) -> Iterator[Node]:
-    """The new group lies inside that of the test, whose limits therefore still apply."""
+def limited_group(nodes: Nodes, limit_bytes: int) -> Iterator[Callable[[Path], Path]]:
+    """Yields a function that returns a script, which runs a program in a new control group and is
+    named after that. The group lies inside that of the test, whose limits therefore still apply."""
     parent, limit_file = own_group()
     group = parent / f"banyan-{os.getpid()}-{len(nodes.nodes)}"
+
+    def script_for(program: Path) -> Path:
+        script = nodes.folder / f"{group.name}.sh"
+        script.write_text(f"#!/bin/sh -e\necho $$ >'{group}/cgroup.procs'\n"
+                          f"exec '{program}' \"$@\"\n")
+        script.chmod(0o755)
+        return script
     try:
         group.mkdir()
     except OSError as error:
         raise Skip(f"cannot create a control group: {error}") from error
-    script = nodes.folder / f"{group.name}.sh"
-    script.write_text(f"#!/bin/sh -e\necho $$ >'{group}/cgroup.procs'\n"
-                      f"exec '{server_path()}' \"$@\"\n")
-    script.chmod(0o755)
-    node = Node(script, nodes.folder / group.name,
-                {name.replace("_", "-"): value for name, value in settings.items()})
     try:
         if not (group / limit_file).exists():
             raise Skip("the memory controller is not delegated to the test's control group")
         (group / limit_file).write_text(str(limit_bytes))
-        nodes.nodes.append(node)
-        yield node.start()
+        yield script_for
     finally:
-        if node.process:
-            node.kill()
         group.rmdir()
+
+
+@contextmanager
+def contained(nodes: Nodes, limit_bytes: int, **settings: object) -> Iterator[Node]:
+    with limited_group(nodes, limit_bytes) as inside:
+        script = inside(server_path())
+        node = Node(script, nodes.folder / script.stem,
+                    {name.replace("_", "-"): value for name, value in settings.items()})
+        try:
+            nodes.nodes.append(node)
+            yield node.start()
+        finally:
+            if node.process:
+                node.kill()

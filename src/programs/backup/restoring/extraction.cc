@@ -2,8 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <ranges>
+
+#include "commands/cold_record.h"
 #include "data/persist/saved_indexes.h"
 #include "data/values/hash_value.h"
+#include "os/allowance.h"
 #include "programs/backup/restoring/base_reading.h"
 #include "programs/backup/restoring/log_spool.h"
 #include "programs/backup/restoring/replay.h"
@@ -128,10 +132,15 @@ Result<Extracted> Extraction::run() {
 Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
   owned_ = changes::set_of(plan_.point.shards[shard].slots, slots_);
   const bool has_log = spool_.of_shard(shard).size() > 0;
-  Replay replay(slots_ == topology::Placement::kClusterSlots);
+  Replay replay(slots_ == topology::Placement::kClusterSlots,
+                {&repository_.env.files(), options_.temporary_directory,
+                 options_.memory_bytes.value_or(os::allowed_memory_bytes() / 2)});
   TRY_DO(replay.use(plan_.backup->bases[shard].series_settings));
   const auto on_key = [&](std::uint64_t database, persist::OwnedEntry entry) -> Result<> {
-    if (has_log || database >= Replay::kDatabases) return replay.insert(database, std::move(entry));
+    if (has_log || database >= Replay::kDatabases) {
+      TRY_DO(replay.insert(database, std::move(entry)));
+      return replay.make_room(0);
+    }
     keep_if_late(static_cast<unsigned>(database), *entry);
     return take_if_own(static_cast<unsigned>(database), *entry);
   };
@@ -165,7 +174,9 @@ Result<> Extraction::replay_log(std::size_t shard, Replay& replay, Progress& pro
       if (offset > plan_.point.shards[shard].offset && !std::exchange(is_beyond_point, true))
         if (Result<> taken = take_own(replay); !taken) return taken;
       Result<> ran = replay.run(command);
-      if (ran) return ran;
+      if (ran)
+        return replay.make_room(std::ranges::fold_left(
+            command.words | std::views::transform(&Bytes::size), 0UZ, std::plus()));
       if (!may_concern_wanted_keys(command)) {
         say_once(upper(command.words[0].substr(0, 100)) +
                  " cannot be replayed, and is skipped where it names none of the selected keys");
@@ -224,6 +235,14 @@ void Extraction::keep_if_late(unsigned database, const store::Entry& entry) {
 }
 
 Result<> Extraction::pass_on(unsigned database, store::Entry& entry) {
+  if (entry.is_cold()) {
+    store::ColdRead read(database, entry);
+    read.perform();
+    if (!read.record)
+      return fail(Errc::io, fmt::format("a temporary file in {} cannot be read: {}",
+                                        options_.temporary_directory, read.record.error().text()));
+    return pass_on(database, *commands::load_cold_record(read, {}));
+  }
   UnixMs expiry = entry.expiry();
   if (entry.has_expiry()) expiry += std::min(shift_, INT64_MAX - expiry);
   if (entry.has_expiry() && expiry <= now_) {

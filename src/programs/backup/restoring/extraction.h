@@ -1,7 +1,7 @@
 // Extraction: gives the keys, functions and indexes that the source had at a point to a Target.
 //
 // How it works  The shards are handled one after the other. A shard without commands in the log is
-//               passed on while its base is read, and any other one is replayed in memory. A shard
+//               passed on while its base is read, and any other one is replayed first. A shard
 //               gives the keys of its own slots. While a slot moves key by key, a key that its
 //               owner lacks may be in another shard, which gives it as of its later offset.
 // Invariants    The target gets each key at most once.
@@ -37,6 +37,8 @@ struct ExtractionOptions {
   bool shifts_expiry = false;
   bool is_best_effort = false;  // keys and commands that cannot be restored are left out
   std::string temporary_directory{};
+  // Beyond this, values move to temporary files. The default is half of what the process may use.
+  std::optional<std::uint64_t> memory_bytes{};
   std::optional<OtherClock> target_clock{};  // by which the keys will expire
 
   bool is_partial() const { return !filter.checksum().empty() || !slots.empty(); }

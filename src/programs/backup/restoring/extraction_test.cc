@@ -85,13 +85,15 @@ class ExtractionTest : public testing::Test, private Target {
     const Result<Extracted> totals = extract(repository, *plan,
                                              {.filter = filter,
                                               .is_best_effort = is_best_effort,
-                                              .temporary_directory = testing::TempDir()},
+                                              .temporary_directory = testing::TempDir(),
+                                              .memory_bytes = memory_bytes_},
                                              *this);
     std::string text = totals ? "" : totals.error().describe();
     for (const std::string& each : got_) text += each + " ";
     return text;
   }
 
+  std::optional<std::uint64_t> memory_bytes_;
   const std::uint32_t slot_ = topology::slot_of("t", 16384);
   const changes::SlotRuns the_slot_{{slot_, slot_}}, later_slots_{{slot_ + 1, 16383}};
 
@@ -147,6 +149,27 @@ TEST_F(ExtractionTest, keys_of_a_slot_that_has_left_a_shard_do_not_come_back) {
   add_shard({"{t}old"}, {{"CLUSTER", "FLUSHSLOT", std::to_string(slot_)}, {"SET", "{t}new", "1"}},
             {.offset = 2, .late_offset = 2, .slots = the_slot_});
   EXPECT_EQ(restored(), "{t}new=1 ");
+}
+
+TEST_F(ExtractionTest, gives_the_same_values_if_they_do_not_fit_into_the_memory) {
+  std::vector<std::string> keys, values;
+  for (std::size_t i = 0; i < 600; ++i) {
+    keys.push_back(fmt::format("key{}", i));
+    values.emplace_back(5000 + i, static_cast<char>('a' + i % 26));
+  }
+  std::vector<Words> commands;
+  for (std::size_t i = 0; i < keys.size(); ++i) commands.push_back({"SET", keys[i], values[i]});
+  for (std::size_t i = 0; i < keys.size(); i += 7) commands.push_back({"APPEND", keys[i], "!"});
+  commands.push_back({"RENAME", "key1", "renamed"});
+  commands.push_back({"COPY", "key2", "copied"});
+  commands.push_back({"DEL", "key3"});
+  add_shard(
+      {}, commands,
+      {.offset = std::ssize(commands), .late_offset = std::ssize(commands), .slots = {{0, 16383}}});
+  const std::string in_memory = restored();
+  ASSERT_TRUE(in_memory.contains("renamed=" + values[1]));
+  memory_bytes_ = 0;
+  EXPECT_TRUE(restored() == in_memory);
 }
 
 TEST_F(ExtractionTest, a_command_that_cannot_be_replayed_is_named) {

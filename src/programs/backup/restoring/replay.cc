@@ -47,8 +47,9 @@ HashSecret random_secret() {
 
 }  // namespace
 
-Replay::Replay(bool is_cluster)
+Replay::Replay(bool is_cluster, OverflowSettings overflow)
     : keyspace_({.databases = kDatabases, .secret = random_secret(), .by_slot = is_cluster}),
+      overflow_(keyspace_, std::move(overflow)),
       context_{.keyspace = keyspace_, .rng = Rng(1), .expiry = commands::ExpiryMode::ignore} {
   session_.kind = commands::SessionKind::primary;
 }
@@ -80,6 +81,7 @@ Result<> Replay::insert(std::uint64_t database, persist::OwnedEntry entry) {
   TRY(const unsigned number, checked_database(static_cast<std::int64_t>(database)));
   const store::Key key = keyspace_.key(entry->key());
   commands::Database(context_, number).put(key, entry.release());
+  overflow_.note_key(number, key);
   return {};
 }
 
@@ -135,7 +137,10 @@ Result<> Replay::run_on_keys(const commands::CommandSpec& spec, std::span<const 
                       .reply = reply,
                       .registry = data_commands(),
                       .string_bytes_max = UINT32_MAX};
-  return spec.run(call);
+  Result<> ran = spec.run(call);
+  context_.cold_copies.reset();
+  for (const store::Key& key : keys_) overflow_.note_key(session_.database, key);
+  return ran;
 }
 
 // The primary has accepted the command, so its conditions need not be tested again.

@@ -1,5 +1,5 @@
-// Replay: the data of one shard in the memory of this process. It runs the commands of the log with
-// the server's own handlers, as a replica would.
+// Replay: the data of one shard in this process. It runs the commands of the log with the server's
+// own handlers, as a replica would.
 //
 // Invariants   No key expires, unless the log deletes it.
 // Threads      None.
@@ -14,6 +14,7 @@
 #include "commands/keys.h"
 #include "commands/session.h"
 #include "data/persist/owned_entry.h"
+#include "programs/backup/restoring/overflow.h"
 #include "resp/series_settings.h"
 #include "search/schema/changes.h"
 
@@ -23,7 +24,7 @@ class Replay {
  public:
   static constexpr unsigned kDatabases = 4096;
 
-  explicit Replay(bool is_cluster);
+  explicit Replay(bool is_cluster, OverflowSettings overflow = {});
 
   // Returns whether run() knows the command.
   static bool knows(std::span<const Bytes> words);
@@ -36,8 +37,10 @@ class Replay {
   // Old versions of Redis replicate relative expiry times, which count from this time.
   void set_time(UnixMs time) { context_.now = time; }
   Result<> run(const changes::Command& command);
+  // Call this after insert() and run(), with the size of their input. An error ends the replay.
+  Result<> make_room(std::size_t bytes) { return overflow_.note_input(bytes); }
 
-  // Stops at the first error of `visit`.
+  // Stops at the first error of `visit`. It may get the stub of a value that is on disk.
   Result<> for_each(const std::function<Result<>(unsigned database, store::Entry& entry)>& visit);
   const std::map<std::string, std::string>& functions() const { return functions_; }  // by name
   const search::Catalogs& catalogs() const { return catalogs_; }
@@ -49,6 +52,7 @@ class Replay {
   Result<> flush_slots(Bytes first, Bytes last);
 
   store::Keyspace keyspace_;
+  Overflow overflow_;
   commands::Context context_;
   commands::Session session_;
   json_commands::Author author_ = json_commands::Author::redis;

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "commands/cold_record.h"
 #include "commands/keys/dump_codec.h"
 #include "data/values/document_body.h"
 #include "data/values/hash_value.h"
@@ -118,7 +119,7 @@ Result<> TargetCheck::add_key(unsigned database, const store::Entry& entry, Unix
   constexpr std::size_t kBatchKeys = 1000;
   TRY_DO(check_type(entry));
   keys_.push_back({database, std::string(entry.key())});
-  facts_.push_back({entry.type(), memory_need_of(entry)});
+  facts_.push_back({entry.type(), memory_need_of(entry), commands::may_go_cold(entry)});
   if (is_opaque(entry.type()) && !is_filter(entry.type()))
     TRY_DO(check_whole_size(keys_.back(), entry));
   return keys_.size() < kBatchKeys ? Result<>() : check_batch();
@@ -177,7 +178,10 @@ Result<> TargetCheck::check_batch() {
     if (!presence.refusal.empty() && !std::exchange(forbids_exists_, true))
       console_.say("warning: the keys in the target cannot be counted: " + presence.refusal);
     if (!presence.exists) {
+      constexpr std::size_t kStubBytes = 48;
       needs_[server] += facts_[i].bytes;
+      fixed_needs_[server] +=
+          facts_[i].may_move ? kStubBytes + keys_[i].key.size() : facts_[i].bytes;
       continue;
     }
     existing_.add(kKeySubject, keys_[i].key);
@@ -230,7 +234,8 @@ Result<> TargetCheck::finish() {
   TRY(primaries_, read_primaries(servers_));
   for (const auto& [address, state] : primaries_)
     if (state.evicts && options_.allows_eviction) needs_.erase(address);
-  return check_room(primaries_, needs_);
+  TRY_DO(check_room(primaries_, needs_));
+  return check_fixed_room(primaries_, needs_, fixed_needs_);
 }
 
 }  // namespace banyan::backup

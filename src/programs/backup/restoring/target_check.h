@@ -55,6 +55,7 @@ class TargetCheck final : public Target {
   struct Facts {
     values::Type type;
     std::uint64_t bytes;
+    bool may_move;  // to the disk of a server with data-disk-size
   };
 
   Result<> look_for_slot_map();
@@ -77,7 +78,7 @@ class TargetCheck final : public Target {
   std::vector<changes::Key> too_large_;
   std::vector<SavedIndexes> indexes_;
   PrimaryStates primaries_;
-  Needs needs_;
+  Needs needs_, fixed_needs_;
   Tally existing_;
   std::uint64_t existing_keys_ = 0;
   bool forbids_restore_ = false, forbids_exists_ = false;

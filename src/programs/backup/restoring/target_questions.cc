@@ -36,6 +36,16 @@ std::string unmet_site_in(Bytes info) {
   return "";
 }
 
+std::unexpected<Error> no_room(Bytes address, const PrimaryState& state, Bytes setting,
+                               std::uint64_t room, std::uint64_t need) {
+  return fail(fmt::format(
+      "{0} has {1} left below its {2}, and the keys need about {3}, so it would {4}; raise its "
+      "{2}, or select fewer keys with --key{5}",
+      address, memory_text(room), setting, memory_text(need),
+      state.evicts ? "evict keys" : "refuse writes with OOM",
+      state.evicts ? ", or add --allow-eviction" : ""));
+}
+
 }  // namespace
 
 Result<PrimaryStates> read_primaries(Servers& servers) {
@@ -54,22 +64,34 @@ Result<PrimaryStates> read_primaries(Servers& servers) {
              .evicts = resp::info_field(info, "maxmemory_policy") != "noeviction",
              .evicted_keys = number("evicted_keys"),
              .unmet_site = unmet_site_in(info)};
+    state.has_disk = resp::info_field(info, "data_disk_status") == "ok";
+    if (number("maxmemory") == 0) continue;
+    const auto left = [](std::uint64_t all, std::uint64_t used) {
+      return all - std::min(all, used);
+    };
     const std::uint64_t limit = number("maxmemory") + number("mem_not_counted_for_evict");
-    if (number("maxmemory") != 0) state.room = limit - std::min(limit, number("used_memory"));
+    state.room = state.memory_room = left(limit, number("used_memory"));
+    if (!state.has_disk) continue;
+    *state.room += left(number("data_disk_capacity"), number("data_disk_value_bytes"));
+    state.fixed_room = left(limit - number("maxmemory") / 10 + number("data_disk_movable_memory"),
+                            number("used_memory"));
   }
   return primaries;
 }
 
 Result<> check_room(const PrimaryStates& primaries, const Needs& needs) {
-  for (const auto& [address, state] : primaries) {
-    if (!state.room || !needs.contains(address) || needs.at(address) <= *state.room) continue;
-    return fail(fmt::format(
-        "{} has {} left below its maxmemory, and the keys need about {}, so it would {}; raise its "
-        "maxmemory, or select fewer keys with --key{}",
-        address, memory_text(*state.room), memory_text(needs.at(address)),
-        state.evicts ? "evict keys" : "refuse writes with OOM",
-        state.evicts ? ", or add --allow-eviction" : ""));
-  }
+  for (const auto& [address, state] : primaries)
+    if (state.room && needs.contains(address) && needs.at(address) > *state.room)
+      return no_room(address, state, state.has_disk ? "data-disk-size" : "maxmemory", *state.room,
+                     needs.at(address));
+  return {};
+}
+
+Result<> check_fixed_room(const PrimaryStates& primaries, const Needs& needs, const Needs& fixed) {
+  for (const auto& [address, state] : primaries)
+    if (state.has_disk && needs.contains(address) && needs.at(address) > state.memory_room &&
+        fixed.contains(address) && fixed.at(address) > state.fixed_room)
+      return no_room(address, state, "maxmemory", state.fixed_room, fixed.at(address));
   return {};
 }
 

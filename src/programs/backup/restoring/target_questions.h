@@ -11,8 +11,10 @@ namespace banyan::backup {
 struct PrimaryState {
   bool is_known = false;  // a proxy, for example, does not tell the state of its servers
   std::string run_id{};
-  bool is_replica = false, evicts = false;
-  std::optional<std::uint64_t> room{};  // below maxmemory, if there is such a limit
+  bool is_replica = false, evicts = false, has_disk = false;
+  std::optional<std::uint64_t> room{};  // in memory and on that disk, if there is a limit
+  // With a disk: the free memory, and how much more may stay in memory while the disk is of use.
+  std::uint64_t memory_room = 0, fixed_room = 0;
   std::uint64_t evicted_keys = 0;
   // An active site whose data this one has never received, and that it cannot reach now.
   std::string unmet_site{};
@@ -22,6 +24,8 @@ using Needs = std::map<std::string, std::uint64_t>;         // bytes of memory, 
 
 Result<PrimaryStates> read_primaries(Servers& servers);
 Result<> check_room(const PrimaryStates& primaries, const Needs& needs);
+// For primaries with a disk. `fixed` is the part of `needs` that cannot move there.
+Result<> check_fixed_room(const PrimaryStates& primaries, const Needs& needs, const Needs& fixed);
 // Returns the size of the largest argument that all primaries accept, as far as they tell.
 std::size_t read_argument_limit(Servers& servers);
 
