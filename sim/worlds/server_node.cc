@@ -1,5 +1,7 @@
 #include "sim/worlds/server_node.h"
 
+#include <cstdlib>
+
 #include "base/pages_for_test.h"
 #include "config/config_file.h"
 
@@ -21,6 +23,9 @@ Result<config::Loaded> load(Env& env, const config::Settings& settings, Bytes te
   config::ConfigReader reader(env.files(), loaded.settings, false);
   TRY_DO(reader.read_text(kCommonText, "the simulator"));
   TRY_DO(reader.read_text(text, "the scenario"));
+  if (std::getenv("BANYAN_SIM_ON_DISK") != nullptr &&
+      loaded.settings.replication.active.name.empty())
+    TRY_DO(reader.read_text("data-disk-size 64mb\ndata-disk-eager yes\n", "the simulator"));
   TRY_DO(reader.finish(loaded.warnings));
   return loaded;
 }

@@ -1,4 +1,6 @@
-// ServerNode: a whole server as a node of the virtual world.
+// ServerNode: a whole server as a node of the virtual world. If the environment has
+// BANYAN_SIM_ON_DISK, each server but an active site moves all its values to disk before each
+// command.
 //
 // Threads   None.
 // Failure   start() logs why a node could not start, and returns null.

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 # The beginnings of errors that promise that the command has not run.
 REFUSALS = ("READONLY", "NOREPLICAS", "LOADING", "CLUSTERDOWN", "OOM", "MISCONF", "TRYAGAIN",
             "MOVED", "ASK", "EXECABORT", "HOMESITE", "NOSCRIPT", "MASTERDOWN", "NOAUTH",
-            "WRONGPASS", "ERR no server could take")
+            "WRONGPASS", "ERR no server could take", "IOERR The value")
 # It runs the commands in ARGV, each behind the number of its words. Comments stand for spaces,
 # because the driver of the library takes none.
 LUA = ("local at=1 while at<=#ARGV do local last=at+ARGV[at] redis.call(unpack(ARGV,at+1,last)) "

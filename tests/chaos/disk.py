@@ -12,7 +12,7 @@ from lib.own_network import libc
 
 SLOW_SYNC_US = 300_000
 NUMBER, SYNCED = struct.Struct("q"), struct.Struct("qq")  # as in disk.c
-DELAY_AT, HUNG_AT, SYNCED_AT, FILES = 0, 8, 16, 16381
+DELAY_AT, HUNG_AT, LYING_AT, SYNCED_AT, FILES = 0, 8, 16, 24, 16381
 
 
 def compile_library(folder: Path) -> Path:
@@ -51,6 +51,14 @@ class Disk:
     def hung(self) -> Iterator[None]:
         with self.setting(HUNG_AT, 1):
             yield
+
+    @contextmanager
+    def lying(self) -> Iterator[None]:
+        with self.setting(LYING_AT, 1):
+            yield
+
+    def spoils_reads(self) -> bool:
+        return any(NUMBER.unpack_from(self.state, place)[0] for place in (HUNG_AT, LYING_AT))
 
     @contextmanager
     def full(self) -> Iterator[None]:

@@ -319,6 +319,9 @@ FAULTS = Table("fault", [
           strike=on_each(lambda _, member: member.disk.slow())),
     Fault("hung-disk", (WITH_DISK,), serves="all", weight=0.7,
           strike=on_each(lambda _, member: member.disk.hung())),
+    # A server that meets a wrong value in its primary's stream ends, and needs its files then.
+    Fault("lying-disk", ("data-on-disk", "aof-always", "a-primary a-replica"),
+          strike=on_each(lambda _, member: member.disk.lying())),
     Fault("full-disk", (WITH_DISK,), weight=0.7,
           strike=on_each(lambda _, member: member.disk.full())),
     Fault("wrong-clock", ("a-primary a-replica a-sentinel a-machine a-site",),

@@ -20,7 +20,7 @@ from .workload import Workload
 
 SERVES, SILENT, EMPTY = "serves", "does not answer writes", "answers reads without having the data"
 # The errors for which the manual says that /health answers 503.
-UNHEALTHY = ("LOADING", "MASTERDOWN", "CLUSTERDOWN", "NOREPLICAS", "MISCONF")
+UNHEALTHY = ("LOADING", "MASTERDOWN", "CLUSTERDOWN", "NOREPLICAS", "MISCONF", "IOERR")
 OUTAGE = re.compile(
     r"\[(writes_refused|reads_refused|no_primary|slots_unowned|replica_stale)]|No answer")
 LOOKS = 3  # in a row
@@ -29,9 +29,11 @@ PROXY_DELAY_S = 10  # until the dashboard misses a proxy
 
 
 def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
-    """A full synchronisation is under way, or the last one of this process was interrupted."""
+    """A full synchronisation is due or under way, or this process's last one was interrupted."""
     if replication.get("master_link_status") == "up":
         return False
+    if "own disk" in replication.get("replica_failed_write", ""):
+        return True
     log = member.log.read_bytes()
     # Redis and earlier versions of Banyan write the second phrase.
     begun = max(map(log.rfind, (b"begins a full synchronisation", b"Full resync from")))
@@ -56,6 +58,8 @@ def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | N
     try:
         if leads:
             member.call("SET", f"probe:{{{group.resident_tag}}}", 1, timeout_s=1.5)
+            if member.disk.spoils_reads():  # a write alone would not need a value from it
+                member.call("GET", f"fixed:{{{group.resident_tag}}}", timeout_s=1.5)
             return True, SERVES
         _, value, keys = member.pipeline(
             [("READONLY",), ("GET", f"fixed:{{{group.resident_tag}}}"), ("DBSIZE",)])

@@ -98,6 +98,10 @@ OPTIONS = [
         # The ballast fits into this budget only once, and leaves little room for data in transit.
         Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
                own_lines=("memory-budget 72mb",)),
+        # Before each command, all values move to the disk.
+        Option("data-on-disk", needs=("one-site",),
+               excludes="with-previous-banyan from-previous-banyan",
+               own_lines=("data-disk-size 64mb", "data-disk-eager yes")),
         # The dashboard balances, but only skew-memory makes a shard busy enough for it.
         Option("balanced", needs=(CLUSTERS, *ONE_SITE_OF_OURS),
                excludes=f"tls full-memory {HEAVY_KEYS}",

@@ -250,11 +250,11 @@ def all_process_tests() -> list[ProcessTest]:
     return process_tests.discover(sorted(ROOT.glob("tests/*/*_test.py")))
 
 
-def differential_part(name: str, preset: str, rounds: int) -> Part:
+def differential_part(name: str, preset: str, rounds: int, *options: str) -> Part:
     def jobs(size: Size, needs: Builds) -> list[Job]:
         seeds = size.seeds_of(rounds)
         words = ["tests/differential.py", "--server", server(preset), "--seed", seeds.start,
-                 "--commands", len(seeds) * ROUND_COMMANDS]
+                 "--commands", len(seeds) * ROUND_COMMANDS, *options]
         return [runner_job(f"{name}, {len(seeds)} rounds", name, words,
                            needs_server(preset, needs), size)]
     return Part(name, jobs)
@@ -264,10 +264,11 @@ def worlds() -> list[str]:
     return re.findall(r'\.name = "(\w+)"', (ROOT / "sim/worlds/registry.cc").read_text())
 
 
-def run_world(world: str, seeds: str) -> Tally:
-    ended = watch([BUILD / "checked/bin/banyan-sim", world, "--seeds", seeds], RUNNER_LIMIT_S)
-    tally = failure(f"sim {world}", ended.output) if ended.code else Tally(passed=1)
-    tally.tests[f"sim {world}"] = 0
+def run_world(name: str, world: str, seeds: str, *variables: str) -> Tally:
+    ended = watch(["env", *variables, BUILD / "checked/bin/banyan-sim", world, "--seeds", seeds],
+                  RUNNER_LIMIT_S)
+    tally = failure(name, ended.output) if ended.code else Tally(passed=1)
+    tally.tests[name] = 0
     tally.remarks = [ended.output[-8000:] if tally.failed else f"      seeds {seeds}"]
     tally.cpu_seconds = ended.cpu_seconds
     return tally
@@ -296,13 +297,18 @@ def search_jobs(size: Size, needs: Builds) -> list[Job]:
 
 def sim_jobs(size: Size, needs: Builds) -> list[Job]:
     jobs = []
-    for world in worlds():
-        its = size.seeds_of(programs.FEWER_SEEDS.get(world, programs.SIM_SEEDS))
+    runs: list[tuple[str, str, int, list[str]]] = [
+        (f"sim {world}", world, programs.FEWER_SEEDS.get(world, programs.SIM_SEEDS), [])
+        for world in worlds()]
+    runs += [(f"sim {world} on disk", world, 20, ["BANYAN_SIM_ON_DISK=1"])
+             for world in programs.WORLDS_ON_DISK]
+    for name, world, count, variables in runs:
+        its = size.seeds_of(count)
         seeds = size.seeds or f"{its[0]}..{its[-1]}"
         if size.filter in world and size.takes_world(world):
-            jobs.append(Job(f"sim {world}", partial(run_world, world, seeds), "sim",
+            jobs.append(Job(name, partial(run_world, name, world, seeds, *variables), "sim",
                             after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30,
-                            command=f"./dev sim {world} --seeds {seeds}"))
+                            command=" ".join([*variables, f"./dev sim {world} --seeds {seeds}"])))
     return jobs + search_jobs(size, needs)
 
 
@@ -345,7 +351,7 @@ def all_parts(changed: list[str] | None) -> list[Part]:
         *(unit_part(kind, program) for kind in ("asan", "unit", "tsan")
           for program in graph.load().unit_tests()),
         *map(fuzz_part, programs.fuzz_targets()),
-        transcript_part("transcripts", "checked", ["banyan", "proxy", "redis"]),
+        transcript_part("transcripts", "checked", ["banyan", "disk", "proxy", "redis"]),
         transcript_part("transcripts-asan", "asan", ["banyan"]),
         transcript_part("transcripts-tsan", "tsan", ["banyan-4"]),
         process_part("processes", "checked", is_interop=False),
@@ -354,6 +360,7 @@ def all_parts(changed: list[str] | None) -> list[Part]:
         process_part("release-interop", "release", is_interop=True),
         differential_part("differential", "checked", DIFFERENTIAL_ROUNDS),
         differential_part("asan-differential", "asan", DIFFERENTIAL_ROUNDS // 10),
+        differential_part("disk-differential", "checked", DIFFERENTIAL_ROUNDS // 20, "--on-disk"),
         Part("sim", sim_jobs),
         Part("mutants", mutants_jobs),
         Part("proofs", proofs_jobs),

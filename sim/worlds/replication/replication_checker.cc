@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "commands/cold_record.h"
 #include "data/log/reader.h"
 #include "data/values/list.h"
 #include "protocols/replication/replica_link.h"
@@ -35,6 +36,7 @@ std::string read_log(log::Log& log, log::Offset from, std::size_t count) {
 
 // A string, or the elements of a list.
 std::string text_of(const store::Entry& entry) {
+  if (entry.is_cold()) return text_of(*commands::read_cold_value_now(entry, {}));
   IntegerText room;
   if (entry.is_string()) return std::string(entry.text(room));
   std::string all;
@@ -47,6 +49,7 @@ std::string text_of(const store::Entry& entry) {
 
 // Of what text_of() gives, without its cost: this is most of what a simulated world does.
 std::uint64_t hash_of(const store::Entry& entry, const HashSecret& secret) {
+  if (entry.is_cold()) return hash_of(*commands::read_cold_value_now(entry, {}), secret);
   IntegerText room;
   if (entry.is_string()) return hash_bytes(entry.text(room), secret);
   std::uint64_t hash = secret.b;
@@ -109,8 +112,7 @@ std::optional<std::string> ReplicationChecker::value(server::Server& server, uns
   const store::Key place = keyspace.key(key);
   const store::Table::Slot slot = keyspace.table(database, place).find(key, place.hash);
   if (!slot) return std::nullopt;
-  IntegerText room;
-  return std::string(slot.entry()->text(room));
+  return text_of(*slot.entry());
 }
 
 void ReplicationChecker::fail(std::string what) {
