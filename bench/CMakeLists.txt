@@ -1,5 +1,6 @@
 # Micro-benchmarks of hot functions: bench/<name>_bench.cc. Build them with the release preset.
 add_executable(banyan-bare-server bare_server.cc)  # beside which compare.py measures
+add_executable(banyan-key-load key_load.cc)  # for data_disk.py
 find_package(benchmark QUIET)
 if(NOT benchmark_FOUND)
   return()
