@@ -3,6 +3,7 @@
 #include "base/link_error.h"
 #include "node/clients/worker.h"
 #include "resp/request_writer.h"
+#include "node/clients/login.h"
 
 namespace banyan::node {
 
@@ -19,13 +20,11 @@ SiteConnection::SiteConnection(Node& node, const Address& to)
       incomplete_(node.keyspace().snapshots().memory()),
       connection_(node.main_worker().loop(), to, *this, site_connection_settings(node)) {
   const config::Replication& s = node.settings().replication;
-  const bool is_own = !s.active_password.empty();
-  const std::string& user = is_own ? s.active_user : s.primary_user;
-  const std::string& password = is_own ? s.active_password : s.primary_password;
-  std::vector<Bytes> words{"AUTH", password};
-  if (!user.empty()) words.insert(words.begin() + 1, user);
+  const std::vector<Bytes> login = s.active_password.empty()
+                                       ? login_words(node.settings())
+                                       : login_words(s.active_user, s.active_password);
   const auto ignore = [](const resp::Value&) {};
-  if (!password.empty()) send(words, ignore, 1);
+  if (!login.empty()) send(login, ignore, 1);
 }
 
 void SiteConnection::ask(std::initializer_list<Bytes> words, const OnReply& on_reply,

@@ -9,6 +9,7 @@
 #include "node/clients/worker.h"
 #include "node/node.h"
 #include "protocols/replication/types.h"
+#include "node/clients/login.h"
 
 namespace banyan::node {
 
@@ -26,11 +27,9 @@ inline std::unique_ptr<client::Connection> connect_to_member(Node& node,
   const std::string& password = settings.replication.primary_password.empty()
                                     ? settings.security.password
                                     : settings.replication.primary_password;
-  if (password.empty()) return connection;
-  std::vector<Bytes> words{"AUTH", password};
-  if (!settings.replication.primary_user.empty())
-    words.insert(words.begin() + 1, settings.replication.primary_user);
-  connection->send(words, [](const resp::Value&) {});
+  if (!password.empty())
+    connection->send(login_words(settings.replication.primary_user, password),
+                     [](const resp::Value&) {});
   return connection;
 }
 

@@ -239,6 +239,7 @@ void ClusterDriver::tick() {
   if (state().settings.no_failover == may_take_over(node_) ||
       state().settings.priority != priority_of(node_))
     on_settings();
+  shard_links_.close_idle(node_.env().main_loop().now());
   saved_slots_.tick();
   report_data();
   report_shard();

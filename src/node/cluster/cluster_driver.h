@@ -13,7 +13,6 @@
 #include "node/clients/listeners.h"
 #include "node/cluster/bus_links.h"
 #include "node/cluster/data_status.h"
-#include "node/cluster/errands.h"
 #include "node/cluster/hidden_keys.h"
 #include "node/cluster/inherited_leftovers.h"
 #include "node/cluster/leftover_keys.h"
@@ -21,6 +20,7 @@
 #include "node/cluster/moved_keys.h"
 #include "node/cluster/nodes_conf.h"
 #include "node/cluster/saved_slots.h"
+#include "node/cluster/shard_links.h"
 #include "node/cluster/shard_voters.h"
 #include "node/cluster/shutdown_failover.h"
 #include "node/cluster/site_view.h"
@@ -61,7 +61,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   NodesConf& nodes_conf() { return nodes_conf_; }
   const SlotKeys& slot_keys() const { return slot_keys_; }
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
-  Errands& errands() { return errands_; }
+  ShardLinks& shard_links() { return shard_links_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
   const LeftoverKeys& leftover_keys() const { return leftover_keys_; }
   HiddenKeys& hidden_keys() { return hidden_keys_; }
@@ -125,7 +125,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   MovedKeys moved_keys_{*this};
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
-  Errands errands_{node_};
+  ShardLinks shard_links_{node_};
   MemberSurvey replica_survey_{node_};
   ShardVoters shard_voters_{*this};
   bool uses_tls_ = false;  // the bus

@@ -4,6 +4,7 @@
 #include "config/checks.h"
 #include "node/clients/deferred.h"
 #include "node/cluster/cluster_handlers.h"
+#include "node/cluster/peer_commands.h"
 #include "node/replication/replication.h"
 #include "node/search/search_driver.h"
 
@@ -117,7 +118,7 @@ Result<NodesConf::OnSaved> reply_when_saved(Call& call) {
 Result<> reply_behind_functions(Call& call, ClusterDriver& driver, const cluster::Node& target,
                                 Duration patience) {
   TRY(auto reply, reply_when_saved(call));
-  driver.errands().copy_functions(target, [&driver, patience, reply = std::move(reply)]() mutable {
+  copy_functions(node_of(call), target, [&driver, patience, reply = std::move(reply)]() mutable {
     driver.nodes_conf().when_known(patience, std::move(reply));
   });
   return {};
@@ -308,7 +309,7 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   TRY_DO(driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.set_slot(slot, *action, other, has_keys, now, out);
   }));
-  if (action == Action::migrating && driver.errands().lacks_functions(*driver.state().find(other)))
+  if (action == Action::migrating && lacks_functions(node_of(call), *driver.state().find(other)))
     return reply_behind_functions(call, driver, *driver.state().find(other), patience);
   // Reply only when this is on disk. Other nodes learn that a slot is ours when it is on our disk,
   // and should know it before the client asks them. After a crash, arriving keys must not be

@@ -7,6 +7,7 @@
 
 #include "node/clients/deferred.h"
 #include "node/cluster/cluster_handlers.h"
+#include "node/cluster/peer_commands.h"
 #include "node/cluster/slot_migration/slot_migrations.h"
 
 namespace banyan::node {
@@ -168,12 +169,13 @@ Result<> import_slots(Call& call, ClusterDriver& driver) {
                                       migration.target.str()};
   request.insert(request.end(), call.words.begin() + 3, call.words.end());
   TRY(const DeferredReply client, defer_reply(call));
-  driver.errands().send(*source, {request}, [&driver, client, migration](const std::string& error) {
-    if (!error.empty())
-      return answer_error(client, "ERR the source has not accepted the migration: " + error);
-    driver.slot_migrations().await(migration);
-    answer(client, [name = migration.name](resp::ReplyWriter& reply) { reply.bulk(name); });
-  });
+  run_on_peer(
+      node_of(call), *source, request, [&driver, client, migration](const std::string& error) {
+        if (!error.empty())
+          return answer_error(client, "ERR the source has not accepted the migration: " + error);
+        driver.slot_migrations().await(migration);
+        answer(client, [name = migration.name](resp::ReplyWriter& reply) { reply.bulk(name); });
+      });
   return {};
 }
 
@@ -243,15 +245,15 @@ Result<> cancel_tasks(Call& call, ClusterDriver& driver,
   for (cluster::SlotMigration& task : tasks) {
     if (task.is_outgoing) continue;
     ++progress->open;
-    driver.errands().send(
-        *driver.state().find(task.source), {{"CLUSTER", "MIGRATION", "CANCEL", "ID", task.name}},
-        [&driver, done, task](const std::string& error) mutable {
-          const bool has_begun =
-              std::exchange(task.state, cluster::SlotMigration::State::cancelled) !=
-              cluster::SlotMigration::State::waiting;
-          if (error.empty() && !has_begun) driver.slot_migrations().await(task);
-          done(error);
-        });
+    run_on_peer(node_of(call), *driver.state().find(task.source),
+                {"CLUSTER", "MIGRATION", "CANCEL", "ID", task.name},
+                [&driver, done, task](const std::string& error) mutable {
+                  const bool has_begun =
+                      std::exchange(task.state, cluster::SlotMigration::State::cancelled) !=
+                      cluster::SlotMigration::State::waiting;
+                  if (error.empty() && !has_begun) driver.slot_migrations().await(task);
+                  done(error);
+                });
   }
   driver.node().env().main_loop().post([done] { done(""); });
   return {};

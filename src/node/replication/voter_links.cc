@@ -5,6 +5,7 @@
 #include "base/host_port.h"
 #include "node/clients/worker.h"
 #include "protocols/replication/types.h"
+#include "node/clients/login.h"
 
 namespace banyan::node {
 
@@ -34,12 +35,9 @@ VoterLinks::Link::Link(VoterLinks& links, std::string name, const replication::A
                  {address.host, static_cast<std::uint16_t>(address.port), {}}, *this,
                  {.connect = links.node_.connect_options(links.node_.settings().tls.replication),
                   .replies = {.depth_max = 2, .bulk_max = 64UL * 1024, .items_max = 32}}) {
-  const config::Replication& s = links.node_.settings().replication;
-  if (s.primary_password.empty()) return;
-  std::vector<Bytes> words{"AUTH"};
-  if (!s.primary_user.empty()) words.emplace_back(s.primary_user);
-  words.emplace_back(s.primary_password);
-  connection.send(words, [this](const resp::Value& reply) {
+  const std::vector<Bytes> login = login_words(links.node_.settings());
+  if (login.empty()) return;
+  connection.send(login, [this](const resp::Value& reply) {
     if (reply.is_error() && owner.errors_[voter].set(reply.text, opened_at))
       owner.node_.logger().warning("The voter {} rejected the login with masterauth: {}", voter,
                                    clean_cause(reply.text));

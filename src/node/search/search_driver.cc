@@ -9,7 +9,6 @@ SearchDriver::SearchDriver(Node& node, FindUsage find_usage)
     : node_(node),
       find_usage_(std::move(find_usage)),
       cursors_(hash_bytes(node.run_id(), {1, 1})),
-      links_(node),
       turns_(node.env().main_loop()) {}
 
 const search::Catalog& SearchDriver::catalog_of(unsigned database) const {
@@ -68,7 +67,6 @@ void SearchDriver::free_later(search::Indexes::Gone gone) {
 void SearchDriver::tick(std::size_t room_for_queries) {
   const Instant now = node_.main_worker().loop().now();
   cursors_.close_idle(now);
-  links_.close_idle(now);
   room_for_queries_ = room_for_queries;
   // Workers that have found no table in one pass may be needed for the next.
   if (is_scanning_.load()) wake_workers();

@@ -7,7 +7,6 @@
 
 #include "node/clients/worker.h"
 #include "node/node.h"
-#include "node/search/shard_links.h"
 #include "search/coordinator/turns.h"
 #include "search/index/indexes.h"
 #include "search/requests/cursors.h"
@@ -89,7 +88,6 @@ class SearchDriver {
 
   search::Cursors& cursors() { return cursors_; }  // any thread
   // These two belong to the main worker.
-  ShardLinks& links() { return links_; }
   search::Turns& turns() { return turns_; }
 
   // Of the queries that have run on this node's keys.
@@ -125,7 +123,6 @@ class SearchDriver {
   Loop* linking_loop_ = nullptr;
   bool is_linking_ = false;
   search::Cursors cursors_;
-  ShardLinks links_;
   search::Turns turns_;
 };
 

@@ -6,6 +6,7 @@
 #include "node/log/log_history.h"
 #include "node/search/search_driver.h"
 #include "resp/request_writer.h"
+#include "node/clients/login.h"
 
 namespace banyan::node {
 
@@ -43,12 +44,9 @@ MigrationSource::Attempt::Attempt(MigrationSource& source, const cluster::Addres
                  *this,
                  {.connect = source.node_.connect_options(source.node_.settings().tls.cluster),
                   .keep_alive = 5s}) {
-  const config::Replication& s = source.node_.settings().replication;
-  if (s.primary_password.empty()) return;
-  std::vector<Bytes> words{"AUTH"};
-  if (!s.primary_user.empty()) words.emplace_back(s.primary_user);
-  words.emplace_back(s.primary_password);
-  connection.send(words, [this](const resp::Value& reply) {
+  const std::vector<Bytes> login = login_words(source.node_.settings());
+  if (login.empty()) return;
+  connection.send(login, [this](const resp::Value& reply) {
     if (reply.is_error()) tell(moving::Refused{reply.text});
   });
 }

@@ -45,8 +45,9 @@ class ClusterErrand final : public search::Errand {
 
   void send(std::size_t shard, const search::Words& words, Duration patience,
             OnReply on_reply) override {
-    node_.search().links().ask({addresses_[shard], client_.database}, search::views_of(words),
-                               patience, std::move(on_reply));
+    node_.cluster_driver()->shard_links().ask({addresses_[shard], client_.database},
+                                              search::views_of(words), patience,
+                                              std::move(on_reply));
   }
 
   void answer(search::Coordinator& coordinator) override {

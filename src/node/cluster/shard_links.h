@@ -1,8 +1,8 @@
-// ShardLinks: the connections on which a node of a cluster asks the primaries for their parts of an
-// answer. They log in with masterauth.
+// ShardLinks: the connections on which a node of a cluster sends commands to other nodes, for
+// example to get their parts of an answer. They log in with masterauth.
 //
 // Invariants   A connection carries one request at a time, so that a long query delays no other.
-//              search::Turns limits how many there are.
+//              search::Turns limits how many the queries use.
 // Threads      The main worker's.
 // Failure      The callback gets an error if the connection fails or the time is over. A refused
 //              login is passed on as the reply.

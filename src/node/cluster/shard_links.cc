@@ -1,4 +1,6 @@
-#include "node/search/shard_links.h"
+#include "node/cluster/shard_links.h"
+
+#include "node/clients/login.h"
 
 namespace banyan::node {
 namespace {
@@ -19,12 +21,9 @@ ShardLinks::Link::Link(ShardLinks& of, const Target& to)
   const auto check = [this](resp::Value reply) {
     if (reply.is_error()) end(std::move(reply));
   };
-  const config::Replication& login = of.node_.settings().replication;
-  if (!login.primary_password.empty()) {
-    const Bytes user = login.primary_user.empty() ? Bytes("default") : login.primary_user;
-    // A server that needs no password refuses this, and then answers the request anyway.
-    connection.send({"AUTH", user, login.primary_password}, [](const resp::Value&) {});
-  }
+  // A server that needs no password refuses this, and then answers the request anyway.
+  if (const std::vector<Bytes> login = login_words(of.node_.settings()); !login.empty())
+    connection.send(login, [](const resp::Value&) {});
   if (to.database != 0) connection.send({"SELECT", std::to_string(to.database)}, check);
 }
 
