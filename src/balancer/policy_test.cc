@@ -8,12 +8,12 @@
 #include <numeric>
 
 #include "base/rng.h"
+#include "base/slot_counts.h"
 
 namespace banyan::balancer {
 namespace {
 
 using State = Decision::State;
-constexpr std::size_t kSlots = 16384;
 constexpr double kMegabyte = 1e6, kMoveBytesPerSecond = 200 * kMegabyte;  // see performance.md
 
 class Cluster {
@@ -22,7 +22,7 @@ class Cluster {
   explicit Cluster(std::size_t shards, Settings wanted = {.mode = Mode::load},
                    std::uint64_t seed = 1)
       : settings(wanted), rng(seed), count_(shards) {
-    const double share = static_cast<double>(shards) / kSlots;
+    const double share = static_cast<double>(shards) / kClusterSlots;
     for (Load& each : slots)
       each.all = {share / 3, 1e6 * share, 1000 * kMegabyte * share * (0.7 + 0.6 * uniform())};
     divide();
@@ -31,7 +31,7 @@ class Cluster {
 
   double uniform() { return static_cast<double>(rng.below(1 << 20)) / (1 << 20); }
   void scale(std::size_t shard, Measure measure, double factor) {
-    for (std::size_t slot = 0; slot < kSlots; ++slot)
+    for (std::size_t slot = 0; slot < kClusterSlots; ++slot)
       if (owners[slot] == shard) slots[slot][measure] *= factor;
     changed();
   }
@@ -40,7 +40,7 @@ class Cluster {
     fold_counters();
     counted_ = slots;
     shards_.assign(count_, {});
-    for (std::size_t slot = 0; slot < kSlots; ++slot) {
+    for (std::size_t slot = 0; slot < kClusterSlots; ++slot) {
       Shard& shard = shards_[owners[slot]];
       for (const Measure each : kMeasures) shard.load[each] += slots[slot][each];
       if (shard.slots.empty() || owners[slot - 1] != owners[slot])
@@ -75,7 +75,7 @@ class Cluster {
 
   // No plan can move less: it takes the best slots of each shard, and a part of the last one.
   double necessary_bytes(Measure measure) const {
-    std::vector<std::size_t> order(kSlots);
+    std::vector<std::size_t> order(kClusterSlots);
     std::ranges::iota(order, 0);
     std::ranges::sort(order, std::ranges::greater(), [&](std::size_t slot) {
       return slots[slot][measure] / slots[slot][Measure::memory];
@@ -94,8 +94,8 @@ class Cluster {
 
   const Settings settings;
   Rng rng;
-  std::vector<Load> slots = std::vector<Load>(kSlots);
-  std::vector<std::size_t> owners = std::vector<std::size_t>(kSlots);
+  std::vector<Load> slots = std::vector<Load>(kClusterSlots);
+  std::vector<std::size_t> owners = std::vector<std::size_t>(kClusterSlots);
   double memory_limit = 4000 * kMegabyte, moved_bytes = 0;
   std::string obstacle, refusal;
   bool loses_moves = false;
@@ -103,7 +103,8 @@ class Cluster {
 
  private:
   void divide() {
-    for (std::size_t slot = 0; slot < kSlots; ++slot) owners[slot] = slot * count_ / kSlots;
+    for (std::size_t slot = 0; slot < kClusterSlots; ++slot)
+      owners[slot] = slot * count_ / kClusterSlots;
     changed();
   }
 
@@ -151,7 +152,7 @@ class Cluster {
 
   std::size_t count_;
   std::vector<Shard> shards_;
-  std::vector<Load> counted_, counters_ = std::vector<Load>(kSlots);
+  std::vector<Load> counted_, counters_ = std::vector<Load>(kClusterSlots);
   Instant now_ = {}, counted_at_ = {}, move_ends_ = {};
   std::optional<operations::SlotMove> move_;
 };
@@ -188,7 +189,7 @@ TEST(BalancerPolicy, moves_the_few_hot_slots_of_a_zipf_load) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
       SCOPED_TRACE(fmt::format("{} shards, seed {}", shards, seed));
       Cluster cluster(shards, {.mode = Mode::load}, seed);
-      const std::size_t own = kSlots / shards;
+      const std::size_t own = kClusterSlots / shards;
       for (std::size_t rank = 1; rank <= own; ++rank)
         cluster.slots[cluster.rng.below(own)][Measure::processor] +=
             2.0 / 3 / static_cast<double>(rank) / (std::log(own) + 0.58);
@@ -371,7 +372,7 @@ TEST(BalancerPolicy, says_when_the_memory_will_be_full) {
   EXPECT_FALSE(cluster.policy->report().time_until_full);
   cluster.replace_leader();
   for (int minute = 0; minute < 60; ++minute) {  // each shard grows by 600 MB in this hour
-    for (Load& each : cluster.slots) each[Measure::memory] += 30 * kMegabyte / kSlots;
+    for (Load& each : cluster.slots) each[Measure::memory] += 30 * kMegabyte / kClusterSlots;
     cluster.changed();
     cluster.run(60s, 10s);
   }

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "base/slot_counts.h"
 #include "json/reader.h"
 #include "topology/placement.h"
 
 namespace banyan::balancer {
 namespace {
 
-constexpr int kSlots = topology::Placement::kClusterSlots;
 // A server serves no other client during one call, so each call covers few slots.
 constexpr int kSlotsPerCall = 1024;
 // cpu-usec covers only the command itself, and not its parsing, its reply and their system calls.
@@ -19,7 +19,7 @@ constexpr double kRequestUs = 1;
 std::vector<operations::Order> slot_stats_questions(const operations::Survey& survey) {
   std::vector<operations::Order> orders;
   for (const auto& [number, group] : survey.groups())
-    for (int first = 0; first < kSlots; first += kSlotsPerCall) {
+    for (int first = 0; first < kClusterSlots; first += kSlotsPerCall) {
       const int last = first + kSlotsPerCall - 1;
       const bool has_some = std::ranges::any_of(group.slots, [&](const auto& range) {
         return range.first <= last && range.second >= first;
@@ -33,11 +33,12 @@ std::vector<operations::Order> slot_stats_questions(const operations::Survey& su
 }
 
 Result<std::vector<Load>> read_slot_counters(std::span<const resp::Value> replies) {
-  std::vector<Load> slots(kSlots);
+  std::vector<Load> slots(kClusterSlots);
   for (const resp::Value& reply : replies) {
     if (reply.is_error()) return fail("CLUSTER SLOT-STATS has failed with " + reply.text);
     for (const resp::Value& entry : reply.items) {
-      if (entry.items.size() < 2 || entry.items[0].integer < 0 || entry.items[0].integer >= kSlots)
+      if (entry.items.size() < 2 || entry.items[0].integer < 0 ||
+          entry.items[0].integer >= kClusterSlots)
         continue;
       if (json::member(entry.items[1], "cpu-usec").is_null())
         return fail("every primary needs `cluster-slot-stats-enabled yes`");

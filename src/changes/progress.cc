@@ -7,13 +7,13 @@
 #include <array>
 
 #include "base/number.h"
+#include "base/slot_counts.h"
 #include "base/take_until.h"
 
 namespace banyan::changes {
 namespace {
 
 constexpr std::array<Bytes, 3> kExpiringNames = {"none", "keys", "fields"};
-constexpr std::uint64_t kSlotsMax = 16384;
 
 std::string to_text(const SlotRuns& runs) {
   std::string text;
@@ -27,7 +27,7 @@ std::optional<SlotRuns> parse_runs(Bytes text) {
   while (!text.empty()) {
     Bytes run = take_until(text, ',');
     const auto first = parse_unsigned(take_until(run, '-')), last = parse_unsigned(run);
-    if (!first || !last || *first > *last || *last >= kSlotsMax) return std::nullopt;
+    if (!first || !last || *first > *last || *last >= kClusterSlots) return std::nullopt;
     runs.emplace_back(*first, *last);
   }
   return runs;

@@ -10,7 +10,7 @@ GroupTable::GroupTable(const Deployment& deployment)
   if (deployment.slots != 0)
     slots_.resize(deployment.slots);
   else if (is_cluster_)
-    slots_.resize(topology::Placement::kClusterSlots);
+    slots_.resize(kClusterSlots);
 }
 
 Group& GroupTable::add() { return *groups_.emplace_back(std::make_unique<Group>()); }

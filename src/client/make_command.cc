@@ -18,7 +18,7 @@ bool decides_place(const Deployment& deployment, Bytes beginning) {
   if (deployment.slots == 0)
     return deployment.placement == nullptr || deployment.placement->decides(beginning);
   using Kind = topology::Tag::Kind;
-  const bool is_codis = deployment.slots == topology::Placement::kCodisSlots;
+  const bool is_codis = deployment.slots == kCodisSlots;
   const topology::Tag tag{.kind = is_codis ? Kind::pair_or_none : Kind::pair};
   return tag.part_of(beginning).size() < beginning.size();
 }

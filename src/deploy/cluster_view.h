@@ -6,12 +6,11 @@
 
 #include <algorithm>
 
+#include "base/slot_counts.h"
 #include "deploy/shape.h"
 #include "operations/slot_ranges.h"
 
 namespace banyan::deploy {
-
-inline constexpr int kClusterSlots = 16384;
 
 inline bool owns_slots(const Seen& member) { return member.leads() && !member.self.slots.empty(); }
 

@@ -19,13 +19,12 @@
 #include <string>
 #include <vector>
 
+#include "base/slot_counts.h"
 #include "base/time.h"
 #include "commands/spec.h"
 #include "data/store/keyspace.h"
 
 namespace banyan::dispatch {
-
-inline constexpr std::size_t kClusterSlots = 16384;
 
 struct SlotMap {
   using Place = std::uint16_t;

@@ -29,7 +29,7 @@ client::Deployment Settings::complete() const {
       case Places::codis:
         break;
     }
-    return Placement::codis(topology::divide_slots(Placement::kCodisSlots, members));
+    return Placement::codis(topology::divide_slots(kCodisSlots, members));
   };
   out.placement = std::make_shared<const Placement>(make());
   return out;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/slot_counts.h"
 #include "client/url.h"
 
 namespace banyan::operations {
@@ -11,7 +12,6 @@ namespace {
 
 // Other nodes hear of this setting late, so their lists count only if its owner was not asked.
 constexpr Bytes kNoFailover = "cluster-replica-no-failover";
-constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
 constexpr UnixMs kForgetDeparted = 4'000;
 
@@ -23,7 +23,7 @@ std::vector<std::pair<int, int>> gaps_between(std::vector<std::pair<int, int>> o
     if (from > next) gaps.emplace_back(next, from - 1);
     next = std::max(next, to + 1);
   }
-  if (next < kSlots) gaps.emplace_back(next, kSlots - 1);
+  if (next < kClusterSlots) gaps.emplace_back(next, kClusterSlots - 1);
   return gaps;
 }
 
@@ -34,7 +34,7 @@ std::string group_name_of(const client::Origin& group) {
 }
 
 Survey::Survey(const client::Deployment& deployment)
-    : slot_count_(deployment.is_cluster ? kSlots : deployment.slots),
+    : slot_count_(deployment.is_cluster ? kClusterSlots : deployment.slots),
       is_encrypted_(deployment.login.is_encrypted) {
   if (deployment.is_cluster) kind_ = Kind::cluster;
   for (const client::Origin& origin : deployment.origins) add_given(origin);
@@ -102,7 +102,7 @@ void Survey::learn_kind(Node& node) {
   if (slot_count_ != 0) return;
   if (node.facts.mode == "cluster" && kind_ == Kind::servers) {
     kind_ = Kind::cluster;
-    slot_count_ = kSlots;
+    slot_count_ = kClusterSlots;
   }
   if (node.facts.mode != "sentinel") return;
   kind_ = Kind::sentinels;

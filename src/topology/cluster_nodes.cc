@@ -41,7 +41,7 @@ void read_node_slots(Bytes word, ClusterNode& node) {
   word.remove_prefix(is_migrating ? 1 : 0);
   const auto first = parse_unsigned(take_until(word, '-'));
   const auto last = is_migrating || word.empty() ? first : parse_unsigned(word);
-  if (first && last && *first <= *last && *last < Placement::kClusterSlots)
+  if (first && last && *first <= *last && *last < kClusterSlots)
     (is_migrating ? node.migrating : node.slots).emplace_back(*first, *last);
 }
 

@@ -227,13 +227,12 @@ std::uint32_t Placement::find_highest(std::uint64_t hash) const {
 
 std::uint32_t cluster_slot(Bytes key) {
   return static_cast<std::uint32_t>(hash(Hash::slot, Tag{.kind = Tag::Kind::pair}.part_of(key)) %
-                                    Placement::kClusterSlots);
+                                    kClusterSlots);
 }
 
 std::uint32_t codis_slot(Bytes key) {
   return static_cast<std::uint32_t>(
-      hash(Hash::crc32a, Tag{.kind = Tag::Kind::pair_or_none}.part_of(key)) %
-      Placement::kCodisSlots);
+      hash(Hash::crc32a, Tag{.kind = Tag::Kind::pair_or_none}.part_of(key)) % kCodisSlots);
 }
 
 std::vector<std::uint32_t> divide_slots(std::uint32_t slots, const Members& members) {

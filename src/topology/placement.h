@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/slot_counts.h"
 #include "topology/hashes.h"
 
 namespace banyan::topology {
@@ -57,7 +58,6 @@ class Placement {
   // share.
   static Placement rendezvous(const Members& members, Tag tag = {.kind = Tag::Kind::pair});
 
-  static constexpr std::uint32_t kClusterSlots = 16384, kCodisSlots = 1024;
   // `owners` has a member for each slot, and as many slots as Redis Cluster or Codis has.
   static Placement cluster(std::vector<std::uint32_t> owners);
   static Placement codis(std::vector<std::uint32_t> owners);

@@ -84,9 +84,9 @@ TEST(Placement, in_slots_is_that_of_redis_cluster_and_codis) {
   EXPECT_EQ(codis_slot("b"), 1017U);
   EXPECT_EQ(codis_slot("x{c}"), 879U);
   const Members members = {{"a", 1}, {"b", 3}};
-  const Placement cluster = Placement::cluster(divide_slots(Placement::kClusterSlots, members));
+  const Placement cluster = Placement::cluster(divide_slots(kClusterSlots, members));
   EXPECT_EQ(places(cluster, {"x", "{x}", "foo"}), (std::vector<std::uint32_t>{1, 1, 1}));
-  const std::vector<std::uint32_t> owners = divide_slots(Placement::kCodisSlots, members);
+  const std::vector<std::uint32_t> owners = divide_slots(kCodisSlots, members);
   EXPECT_EQ(std::ranges::count(owners, 0U), 256);
   EXPECT_EQ(Placement::codis(owners).member_of("a"), 1U);
 }

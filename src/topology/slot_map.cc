@@ -49,8 +49,7 @@ bool read_head(Bytes line, SlotMap& map) {
   const auto version = parse_unsigned(take_until(line, ' '));
   if (take_until(line, ' ') != "slots") return false;
   const auto slots = parse_unsigned(take_until(line, ' '));
-  if (!version || *version == 0 || !slots ||
-      (*slots != Placement::kCodisSlots && *slots != Placement::kClusterSlots))
+  if (!version || *version == 0 || !slots || (*slots != kCodisSlots && *slots != kClusterSlots))
     return false;
   map.version = *version;
   map.is_hurried = line == "hurried";

@@ -67,7 +67,7 @@ inline bool is_control_key(Bytes key) { return key == SlotMap::kKey || key == Sl
 
 // Returns the slot of a key, computed as in Codis or as in Redis Cluster, depending on `slots`.
 inline std::uint32_t slot_of(Bytes key, std::uint32_t slots) {
-  return slots == Placement::kCodisSlots ? codis_slot(key) : cluster_slot(key);
+  return slots == kCodisSlots ? codis_slot(key) : cluster_slot(key);
 }
 
 }  // namespace banyan::topology

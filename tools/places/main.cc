@@ -16,9 +16,8 @@ namespace {
 std::optional<Placement> make(Bytes scheme, const Members& members) {
   if (scheme == "jedis") return Placement::jedis(members);
   if (scheme == "rendezvous") return Placement::rendezvous(members);
-  if (scheme == "cluster")
-    return Placement::cluster(divide_slots(Placement::kClusterSlots, members));
-  if (scheme == "codis") return Placement::codis(divide_slots(Placement::kCodisSlots, members));
+  if (scheme == "cluster") return Placement::cluster(divide_slots(kClusterSlots, members));
+  if (scheme == "codis") return Placement::codis(divide_slots(kCodisSlots, members));
   const std::size_t colon = scheme.find(':');
   if (colon == Bytes::npos) return std::nullopt;
   Bytes name = scheme.substr(colon + 1);

@@ -113,8 +113,8 @@ class SitesScenario {
       for (std::size_t i = 0; i < size; ++i) {
         Member& member = members_[primaries_[site] + i];
         say(member, {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(i + 1)});
-        say(member, {"CLUSTER", "ADDSLOTSRANGE", std::to_string(i * active::kSlots / size),
-                     std::to_string((i + 1) * active::kSlots / size - 1)});
+        say(member, {"CLUSTER", "ADDSLOTSRANGE", std::to_string(i * kClusterSlots / size),
+                     std::to_string((i + 1) * kClusterSlots / size - 1)});
         if (i > 0) say(member, {"CLUSTER", "MEET", ip_of(members_[primaries_[site]].node), "6379"});
       }
     }

@@ -46,7 +46,7 @@ void ClientGroups::make_servers(bool refuses) {
   if (kind_ == Kind::sentinels)
     for (int i = 0; i < 3; ++i) sentinels_.push_back(add(true));
   if (kind_ == Kind::cluster) {
-    state.owners.resize(topology::Placement::kClusterSlots);
+    state.owners.resize(kClusterSlots);
     for (std::size_t slot = 0; slot < state.owners.size(); ++slot)
       state.owners[slot] = slot * groups / state.owners.size();
   }

@@ -94,8 +94,8 @@ class Crowd {
       }
       node.flags = kPrimary;
       node.config_epoch = Epoch{i + 1};
-      node.slots.add({static_cast<Slot>(i * kSlots / primaries()),
-                      static_cast<Slot>((i + 1) * kSlots / primaries() - 1)});
+      node.slots.add({static_cast<Slot>(i * kClusterSlots / primaries()),
+                      static_cast<Slot>((i + 1) * kClusterSlots / primaries() - 1)});
     }
     return all;
   }
@@ -173,7 +173,7 @@ class Crowd {
   }
   bool is_replaced() const {
     for (std::size_t i = 0; i < kDeaths; ++i) {
-      const auto slot = static_cast<Slot>(i * kSlots / primaries());
+      const auto slot = static_cast<Slot>(i * kClusterSlots / primaries());
       if (!members_[i + primaries()].core->serves(slot, now_)) return false;
     }
     return true;

@@ -98,11 +98,12 @@ class Scenario {
       at(1).order([&](Cluster& core, Time now, Actions& out) {
         (void)core.meet(bus_address(id), now, out);
       });
-    const auto share = static_cast<Slot>(kSlots / static_cast<std::size_t>(primaries_));
+    const auto share = static_cast<Slot>(kClusterSlots / static_cast<std::size_t>(primaries_));
     for (HostId id = 1; id <= primaries_; ++id) {
       SlotSet slots;
       const auto first = static_cast<Slot>((id - 1) * share);
-      slots.add({first, static_cast<Slot>(id == primaries_ ? kSlots - 1 : first + share - 1U)});
+      slots.add(
+          {first, static_cast<Slot>(id == primaries_ ? kClusterSlots - 1 : first + share - 1U)});
       at(id).order([&](Cluster& core, Time now, Actions& out) {
         if (!core.add_slots(slots, now, out)) checker_.fail("slots cannot be assigned");
       });
@@ -332,7 +333,7 @@ class Scenario {
       me.slots.for_each([&](Slot slot) { owned.add(slot); });
     }
     SlotSet lost;
-    for (Slot slot = 0; slot < kSlots; ++slot)
+    for (Slot slot = 0; slot < kClusterSlots; ++slot)
       if (!owned.has(slot)) lost.add(slot);
     if (owner && !lost.empty() && is_moving_)
       owner->order([&](Cluster& core, Time now, Actions& out) {
@@ -372,7 +373,7 @@ class Scenario {
       slots += me.slots.count();
       if (!epochs.insert(me.config_epoch).second) return "two owners have one epoch";
     }
-    if (slots != kSlots) return fmt::format("{} slots are owned", slots);
+    if (slots != kClusterSlots) return fmt::format("{} slots are owned", slots);
     for (const auto& host : hosts_) {
       if (host->host() == dead_) continue;
       const State& state = host->state();

@@ -114,12 +114,11 @@ class ClusterSource final : public Source {
 
   void begin() {
     const bool has_all = context_.servers.is_cluster;
-    context_.reader.begin(
-        {.slots = has_all || !context_.wants_whole_stream ? topology::Placement::kClusterSlots : 0,
-         .is_cluster = true,
-         .has_all_shards = has_all,
-         .question = {"CLUSTER", "NODES"},
-         .read_claim = read_node_claim});
+    context_.reader.begin({.slots = has_all || !context_.wants_whole_stream ? kClusterSlots : 0U,
+                           .is_cluster = true,
+                           .has_all_shards = has_all,
+                           .question = {"CLUSTER", "NODES"},
+                           .read_claim = read_node_claim});
     for (const ShardProgress& shard : context_.reader.known_shards())
       table_.add_stored(shard.name, shard.slots.value_or(SlotRuns{}));
   }

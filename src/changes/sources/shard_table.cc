@@ -43,10 +43,10 @@ void assign(ShardTable::Entry& shard, const ClusterNode& primary,
 }  // namespace
 
 Claim claim_of(const ClusterNode& node) {
-  constexpr std::uint32_t kCount = topology::Placement::kClusterSlots;
-  Claim claim{set_of(runs_in(node.slots), kCount), set_of(runs_in(node.migrating), kCount),
+  Claim claim{set_of(runs_in(node.slots), kClusterSlots),
+              set_of(runs_in(node.migrating), kClusterSlots),
               static_cast<std::uint64_t>(node.epoch)};
-  for (std::uint32_t slot = 0; slot < kCount; ++slot) {
+  for (std::uint32_t slot = 0; slot < kClusterSlots; ++slot) {
     claim.moving[slot] = claim.moving[slot] && claim.owned[slot];
     claim.owned[slot] = claim.owned[slot] && !claim.moving[slot];
   }

@@ -1,6 +1,7 @@
 #include "data/store/keyspace.h"
 
 #include "base/crc.h"
+#include "base/slot_counts.h"
 
 namespace banyan::store {
 
@@ -32,7 +33,7 @@ Keyspace::Keyspace(const KeyspaceOptions& options)
     : slots_(options.slots),
       by_slot_(options.slots || options.by_slot),
       threaded_(options.workers > 1),
-      table_count_(by_slot_ ? 16384 : hashed_tables(options)),
+      table_count_(by_slot_ ? kClusterSlots : hashed_tables(options)),
       table_shift_(64 - std::countr_zero(table_count_)),
       empty_tables_(options.databases > 1 ? std::make_unique<Table[]>(table_count_) : nullptr),
       context_{.secret = options.secret,

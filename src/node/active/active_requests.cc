@@ -167,7 +167,7 @@ active::Slots ActiveSite::send_piece(const DeferredReply& client, const active::
   const std::size_t untraced = site.has().has(asking.rested) ? 0 : asking.keys * kUntracedKeyBytes;
   const auto [piece, bytes] =
       active::first_slots(slots, std::clamp(journals / 8, least, kPieceBytesMax),
-                          (journals + untraced) / active::kSlots, data());
+                          (journals + untraced) / kClusterSlots, data());
   if (std::max(bytes, site.journal().section_bytes()) > active::kLargeBytes) {
     senders_->begin(client, piece);
     return piece;

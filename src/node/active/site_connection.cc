@@ -1,9 +1,9 @@
 #include "node/active/site_connection.h"
 
 #include "base/link_error.h"
+#include "node/clients/login.h"
 #include "node/clients/worker.h"
 #include "resp/request_writer.h"
-#include "node/clients/login.h"
 
 namespace banyan::node {
 

@@ -16,7 +16,7 @@ void SlotSenders::begin(const DeferredReply& client, const active::Slots& slots)
   const active::Site& site = context_.data.site();
   for (Sender& earlier : senders_)
     if (earlier.client == client.id) end(earlier);
-  auto chosen = std::make_shared<std::vector<bool>>(active::kSlots);
+  auto chosen = std::make_shared<std::vector<bool>>(kClusterSlots);
   for (const active::Slots::Span& span : slots.spans())
     std::fill(chosen->begin() + span.first, chosen->begin() + span.last + 1, true);
   RdbWalk::Options options{

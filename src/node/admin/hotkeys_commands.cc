@@ -48,7 +48,7 @@ Result<> read_hot_slots(Call& call, std::size_t& i, HotKeys::Request& request) {
                                        "SLOTS count does not match the number of slots"));
   for (; count > 0; --count) {
     const auto slot = parse_unsigned(call.arg(++i));
-    if (!slot || *slot >= dispatch::kClusterSlots) return fail("Invalid or out of range slot");
+    if (!slot || *slot >= kClusterSlots) return fail("Invalid or out of range slot");
     if (!routes.is_ours(static_cast<std::uint32_t>(*slot)))
       return fail(fmt::format("slot {} not handled by this node", *slot));
     if (!request.slots.insert(static_cast<std::uint32_t>(*slot)).second)
@@ -130,7 +130,7 @@ Result<> hotkeys_reset(Call& call) {
 void reply_hot_slots(Call& call, const HotKeys::Request& request) {
   const dispatch::Routes& routes = node_of(call).shared().routes;
   std::vector<std::pair<std::uint32_t, std::uint32_t>> ranges;
-  for (std::uint32_t slot = 0; slot < dispatch::kClusterSlots; ++slot) {
+  for (std::uint32_t slot = 0; slot < kClusterSlots; ++slot) {
     if (request.slots.empty() ? routes.is_on() && !routes.is_ours(slot)
                               : !request.slots.contains(slot))
       continue;

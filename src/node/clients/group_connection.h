@@ -6,10 +6,10 @@
 #pragma once
 
 #include "client/transport/connection.h"
+#include "node/clients/login.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
 #include "protocols/replication/types.h"
-#include "node/clients/login.h"
 
 namespace banyan::node {
 

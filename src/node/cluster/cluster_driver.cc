@@ -153,7 +153,7 @@ Result<> ClusterDriver::start() {
 // If all keys are of other slots, this replica was stopped while it moved to another shard.
 void ClusterDriver::judge_loaded(const cluster::Node& primary) {
   bool has_its_keys = false, has_other_keys = false;
-  for (Slot slot = 0; slot < kSlots; ++slot)
+  for (Slot slot = 0; slot < kClusterSlots; ++slot)
     if (slot_keys_.has(slot)) (primary.slots.has(slot) ? has_its_keys : has_other_keys) = true;
   if (has_its_keys) return data_status_.on_loaded();
   if (!has_other_keys) return;

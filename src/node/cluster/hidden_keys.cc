@@ -7,7 +7,7 @@ namespace banyan::node {
 std::vector<store::TableRange> HiddenKeys::choose() const {
   const bool is_primary = member_.state().self().is_primary();
   cluster::SlotSet slots = leftovers_.slots();
-  if (!is_primary) slots.add({0, cluster::kSlots - 1});
+  if (!is_primary) slots.add({0, kClusterSlots - 1});
   if (slots.empty()) return {};
   slots = slots.without(leftovers_.wanted());
   if (!is_primary) slots.add_all(retirement_.slots());

@@ -22,7 +22,7 @@ class InheritedLeftovers {
   explicit InheritedLeftovers(Membership& member) : member_(member) {}
 
   // The data may come from files or from a full synchronisation.
-  void on_loaded() { written_at_.assign(cluster::kSlots, log_end()); }
+  void on_loaded() { written_at_.assign(kClusterSlots, log_end()); }
   void on_write(std::span<const store::Key> keys);  // of our primary's stream; no deletion
   // At a promotion: returns the slots that still have such keys.
   cluster::SlotSet take(const cluster::NodeId& former_primary);

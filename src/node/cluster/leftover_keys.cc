@@ -20,7 +20,7 @@ SlotSet LeftoverKeys::wanted() const {
   const cluster::Node& me = state.self();
   const cluster::NodeId& leader = me.is_primary() ? me.id : me.primary;
   SlotSet wanted;
-  wanted.add({0, cluster::kSlots - 1});
+  wanted.add({0, kClusterSlots - 1});
   for (const auto& [id, node] : state.nodes)
     if (id != leader) wanted = wanted.without(node.slots);
   target_.slots().for_each([&](Slot slot) { wanted.add(slot); });

@@ -30,9 +30,7 @@ SlotCounts count_slots(const cluster::State& state) {
   return counts;
 }
 
-bool is_slot(std::int64_t number) {
-  return number >= 0 && number < static_cast<std::int64_t>(cluster::kSlots);
-}
+bool is_slot(std::int64_t number) { return number >= 0 && number < kClusterSlots; }
 
 std::string describe_messages(const BusLinks::Counts& counts) {
   std::string text;

@@ -19,7 +19,7 @@ cluster::SlotSet Retirement::handed_over() const {
 
 cluster::SlotSet Retirement::filled_slots() const {
   cluster::SlotSet filled;
-  for (cluster::Slot slot = 0; slot < cluster::kSlots; ++slot)
+  for (cluster::Slot slot = 0; slot < kClusterSlots; ++slot)
     if (member_.has_keys(slot)) filled.add(slot);
   return filled;
 }

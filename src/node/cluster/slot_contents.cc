@@ -67,8 +67,8 @@ Result<> flush_for_client(Call& call, const cluster::SlotSet& slots, bool spares
 // A hash tag that belongs to the slot, so that clients route the cursor like a key.
 std::uint32_t tag_of_slot(std::uint32_t slot) {
   static const std::vector<std::uint32_t> tags = [] {
-    std::vector<std::uint32_t> found(cluster::kSlots);
-    for (std::uint32_t tag = 1, missing = cluster::kSlots; missing > 0; ++tag) {
+    std::vector<std::uint32_t> found(kClusterSlots);
+    for (std::uint32_t tag = 1, missing = kClusterSlots; missing > 0; ++tag) {
       std::uint32_t& known = found[store::slot_of(std::to_string(tag))];
       if (known != 0) continue;
       known = tag;
@@ -166,7 +166,7 @@ Result<> cluster_scan(Call& call, ClusterDriver& driver) {
   std::optional<std::uint32_t> only;
   TRY(const ScanOptions options, parse_cluster_scan(call, only));
   const std::string server = fmt::format("{}", Bytes(driver.node().run_id()).substr(0, 8));
-  const std::uint32_t last = only.value_or(cluster::kSlots - 1);
+  const std::uint32_t last = only.value_or(kClusterSlots - 1);
   SlotCursor cursor{only.value_or(0)};
   std::vector<std::string> found;
   if (call.arg(1) != "0") {

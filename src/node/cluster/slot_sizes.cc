@@ -13,7 +13,7 @@ constexpr std::size_t kSamples = 5;  // of what a value does not count as it cha
 void SlotSizes::step() {
   const Worker::Inside inside(node_.main_worker());
   const Loop& loop = node_.main_worker().loop();
-  bytes_.resize(cluster::kSlots);
+  bytes_.resize(kClusterSlots);
   const cluster::Slot first = slot_;
   const Instant end = loop.precise_now() + kSlice;
   do {
@@ -35,7 +35,7 @@ void SlotSizes::look() {
     if (++database_ < keyspace.database_count()) return;
     database_ = 0;
     bytes_[slot_] = std::exchange(sum_, 0);
-    slot_ = static_cast<cluster::Slot>((slot_ + 1) % cluster::kSlots);
+    slot_ = static_cast<cluster::Slot>((slot_ + 1) % kClusterSlots);
   });
 }
 

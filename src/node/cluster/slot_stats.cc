@@ -55,7 +55,7 @@ std::vector<Figures> figures(ClusterDriver& driver, std::size_t first, std::size
 
 struct Order {
   const Metric* by;
-  std::int64_t limit = cluster::kSlots;
+  std::int64_t limit = kClusterSlots;
   bool is_ascending = false;
 };
 
@@ -68,7 +68,7 @@ Result<Order> order_args(const Call& call, std::span<const Metric> metrics) {
   for (std::size_t word = 4; word < call.size(); ++word) {
     if (call.is(word, "limit") && word + 1 < call.size()) {
       TRY(order.limit, call.int_arg(++word));
-      if (order.limit < 1 || order.limit > static_cast<std::int64_t>(cluster::kSlots))
+      if (order.limit < 1 || order.limit > kClusterSlots)
         return fail("Limit has to lie in between 1 and 16384 (maximum number of slots).");
     } else if (call.is(word, "asc") || call.is(word, "desc")) {
       order.is_ascending = call.is(word, "asc");
@@ -96,7 +96,7 @@ Result<> cluster_slot_stats(Call& call, ClusterDriver& driver) {
     found = figures(driver, first, last);
   } else if (call.size() >= 4 && call.is(2, "orderby")) {
     TRY(const Order order, order_args(call, metrics));
-    found = figures(driver, 0, cluster::kSlots - 1);
+    found = figures(driver, 0, kClusterSlots - 1);
     std::ranges::stable_sort(found, [&](const Figures& a, const Figures& b) {
       const std::uint64_t left = order.by->of(a, measured), right = order.by->of(b, measured);
       return order.is_ascending ? left < right : left > right;

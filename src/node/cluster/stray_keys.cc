@@ -27,7 +27,7 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, LeftoverKeys& le
   const cluster::State& state = member.state();
   Logger& logger = member.node().logger();
   cluster::SlotSet unassigned, outdated;
-  for (Slot slot = 0; slot < cluster::kSlots; ++slot) {
+  for (Slot slot = 0; slot < kClusterSlots; ++slot) {
     if (!keys.has(slot) || leftovers.has(slot)) continue;
     const cluster::Node* owner = state.owner(slot);
     if (owner == &state.self()) continue;

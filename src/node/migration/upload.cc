@@ -1,18 +1,15 @@
 #include "node/migration/upload.h"
 
+#include "base/slot_counts.h"
 #include "node/migration/key_copy.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
 
-namespace {
-constexpr std::uint32_t kSlotsOfCluster = 16384;
-}  // namespace
-
 Upload::Upload(const migration::Build& order, Bytes token)
     : order_(order),
       temporary_(migration::temporary_name(order.key, "banyan-migrate-" + std::string(token),
-                                           kSlotsOfCluster)) {}
+                                           kClusterSlots)) {}
 
 std::optional<Upload::Piece> Upload::next(store::Entry* entry, UnixMs now, bool is_kept) {
   constexpr int kBeginningsMax = 20;

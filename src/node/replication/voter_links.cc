@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "node/clients/login.h"
 #include "node/clients/worker.h"
 #include "protocols/replication/types.h"
-#include "node/clients/login.h"
 
 namespace banyan::node {
 

@@ -131,7 +131,7 @@ Result<> add_slots(changes::SlotRuns& slots, const options::Given& given) {
   Bytes rest = given.value();
   const auto first = parse_unsigned(take_until(rest, '-'));
   const auto last = given.value().contains('-') ? parse_unsigned(rest) : first;
-  if (!first || !last || *first > *last || *last >= topology::Placement::kClusterSlots)
+  if (!first || !last || *first > *last || *last >= kClusterSlots)
     return given.refuse("expected slots from 0 to 16383, as in 0-5460");
   slots.emplace_back(*first, *last);
   return {};

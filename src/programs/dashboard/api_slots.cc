@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "balancer/slot_counters.h"
+#include "base/slot_counts.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/balancing.h"
 
@@ -97,15 +98,14 @@ constexpr SlotMeasure kSlotMeasures[] = {
 constexpr Duration kSampleTime = 2s;
 
 Result<SlotCosts> read_costs(const std::vector<Value>& replies, const SlotMeasure& measure) {
-  constexpr std::size_t kSlots = 16384;
-  SlotCosts read{std::string(measure.name), std::vector<std::int64_t>(kSlots),
-                 std::vector<std::int64_t>(kSlots)};
+  SlotCosts read{std::string(measure.name), std::vector<std::int64_t>(kClusterSlots),
+                 std::vector<std::int64_t>(kClusterSlots)};
   for (const Value& reply : replies) {
     if (reply.is_error()) return fail("CLUSTER SLOT-STATS has failed: " + reply.text);
     for (const Value& entry : reply.items) {
       if (entry.items.size() < 2) continue;
       const auto slot = static_cast<std::size_t>(entry.items[0].integer);
-      if (slot >= kSlots) continue;
+      if (slot >= kClusterSlots) continue;
       const Value& figures = entry.items[1];
       bool is_reported = false;
       for (std::size_t i = 0; i + 1 < figures.items.size(); i += 2) {

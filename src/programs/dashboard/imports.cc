@@ -51,12 +51,12 @@ Result<Import> read_codis(Bytes text) {
   CodisDump dump;
   dump.read(document);
   if (!dump.trouble.empty()) return fail(dump.trouble);
-  if (dump.slots.size() != topology::Placement::kCodisSlots)
+  if (dump.slots.size() != kCodisSlots)
     return fail(fmt::format(
         "the file has {} slots instead of 1024; check that it is a dump of Codis's configuration",
         dump.slots.size()));
   Import import;
-  import.servers.slots = topology::Placement::kCodisSlots;
+  import.servers.slots = kCodisSlots;
   const bool has_sentinels = !dump.sentinels.empty() && !dump.product.empty();
   std::vector<std::int64_t> numbers;
   for (const auto& [number, servers] : dump.groups) {

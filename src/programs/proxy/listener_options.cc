@@ -172,7 +172,7 @@ Result<> set_zone(Pool& pool, const Given& given) {
 Result<> set_slots(Pool& pool, const Given& given) {
   client::Deployment& servers = pool.servers;
   const auto slots = parse_unsigned(given.value());
-  if (slots != topology::Placement::kCodisSlots && slots != topology::Placement::kClusterSlots)
+  if (slots != kCodisSlots && slots != kClusterSlots)
     return given.refuse("expected 1024 (as in Codis) or 16384");
   if (servers.is_cluster || servers.has_prefixes() || servers.login.database != 0)
     return fail(

@@ -67,7 +67,7 @@ void Server::apply_limits() {
   shared_.observation.configure(counts_slots, s.logging.large_request_bytes,
                                 s.logging.large_reply_bytes);
   for (const auto& worker : workers_) {
-    worker->dispatcher().stats().count_slots(counts_slots ? dispatch::kClusterSlots : 0);
+    worker->dispatcher().stats().count_slots(counts_slots ? kClusterSlots : 0U);
     commands::Context& context = worker->dispatcher().context();
     // The settings provide the sizes of the encodings. The other limits are set separately.
     static_cast<config::Encodings&>(context.limits) = s.encodings;

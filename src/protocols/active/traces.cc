@@ -223,7 +223,7 @@ void Traces::pack(Packer& out, const Slots& slots) const {
 
 Traces Traces::unpack(Unpacker& in) {
   Traces all;
-  while (const auto slot = static_cast<Slot>(in.number(kSlots))) {
+  while (const auto slot = static_cast<Slot>(in.number(kClusterSlots))) {
     SlotTraces traces{
         .since = in.number(UINT64_MAX / 2), .last_key = in.number(), .keys = in.count()};
     for (std::size_t left = in.count(); left > 0 && in.is_good(); --left)

@@ -65,7 +65,7 @@ Result<> read_open_slots(Reader& data, std::vector<OpenSlot>& open_slots) {
     return refuse("the list of open slots is truncated or has no valid node id");
   for (std::size_t i = 0; i < count; ++i) {
     const auto slot = data.number<Slot>();
-    if (slot >= kSlots) return refuse("the number of an open slot is out of range");
+    if (slot >= kClusterSlots) return refuse("the number of an open slot is out of range");
     open_slots.push_back({slot, is_importing, *other});
   }
   return {};

@@ -59,7 +59,7 @@ bool is_covered(const Step& step) {
   std::size_t slots = 0;
   for (const auto& [id, node] : step.state.nodes)
     if (!node.has(kFailed) || is_about_to_be_replaced(node, step.now)) slots += node.slots.count();
-  return slots == kSlots;
+  return slots == kClusterSlots;
 }
 
 }  // namespace

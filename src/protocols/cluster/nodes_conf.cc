@@ -53,7 +53,7 @@ Result<Epoch> parse_epoch(Bytes text) {
 
 Result<Slot> parse_slot(Bytes text) {
   const auto slot = parse_int(text);
-  if (!slot || *slot < 0 || *slot >= static_cast<std::int64_t>(kSlots))
+  if (!slot || *slot < 0 || *slot >= kClusterSlots)
     return fail(fmt::format("'{}' is not a valid slot", text));
   return static_cast<Slot>(*slot);
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/slot_counts.h"
 #include "protocols/quorum/awake_clock.h"
 #include "protocols/quorum/epoch.h"
 
@@ -47,13 +48,12 @@ class NodeId {
 };
 
 using Slot = std::uint16_t;
-inline constexpr std::size_t kSlots = 16384;
 
 // A set of slots. An empty set, which most nodes have, takes no memory; copies share memory until
 // one changes.
 class SlotSet {
  public:
-  static constexpr std::size_t kBytes = kSlots / 8;
+  static constexpr std::size_t kBytes = kClusterSlots / 8;
   struct Range {
     Slot first = 0, last = 0;
     bool operator==(const Range&) const = default;
@@ -91,8 +91,8 @@ class SlotSet {
     std::size_t count = 0;
     // The words outside this range are 0. In a large cluster a node has few slots, and reading all
     // words of all nodes would mostly wait for memory.
-    std::size_t begin = kSlots / 64, end = 0;
-    std::array<std::uint64_t, kSlots / 64> words{};
+    std::size_t begin = kClusterSlots / 64, end = 0;
+    std::array<std::uint64_t, kClusterSlots / 64> words{};
 
     void add(std::size_t word, std::uint64_t mask);
   };

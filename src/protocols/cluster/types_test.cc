@@ -11,9 +11,9 @@ TEST(SlotSetTest, operations_on_whole_words_agree_with_those_on_single_slots) {
   Rng rng(1);
   SlotSet by_words, by_slots;
   for (int round = 0; round < 300; ++round) {
-    const auto first = static_cast<Slot>(rng.below(2) * (kSlots - 256) + rng.below(256));
+    const auto first = static_cast<Slot>(rng.below(2) * (kClusterSlots - 256) + rng.below(256));
     const auto last =
-        static_cast<Slot>(std::min<std::uint64_t>(first + rng.below(150), kSlots - 1));
+        static_cast<Slot>(std::min<std::uint64_t>(first + rng.below(150), kClusterSlots - 1));
     const bool adds = rng.chance(0.5);
     for (Slot slot = first; slot <= last; ++slot) adds ? by_slots.add(slot) : by_slots.remove(slot);
     SlotSet removed;
@@ -34,7 +34,7 @@ TEST(SlotSetTest, operations_on_whole_words_agree_with_those_on_single_slots) {
 TEST(SlotSetTest, sets_of_one_size_differ_if_their_slots_do) {
   SlotSet low, high;
   low.add({0, 9});
-  high.add({kSlots - 10, kSlots - 1});
+  high.add({kClusterSlots - 10, kClusterSlots - 1});
   EXPECT_NE(low, high);
   EXPECT_NE(low, SlotSet());
 }

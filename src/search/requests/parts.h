@@ -9,12 +9,12 @@
 
 #include <bitset>
 
+#include "base/slot_counts.h"
 #include "search/rows/pipeline.h"
 #include "search/schema/catalog.h"
 
 namespace banyan::search {
 
-inline constexpr std::uint32_t kClusterSlots = 16384, kCodisSlots = 1024;
 using Slots = std::bitset<kClusterSlots>;
 
 struct Scope {

@@ -69,7 +69,7 @@ RdbWalk::Options digest_options(const cluster::SlotSet& slots, bool is_checksum)
 }  // namespace
 
 RdbWalk::Options walk_options(const cluster::SlotSet& slots) {
-  auto chosen = std::make_shared<std::vector<bool>>(cluster::kSlots);
+  auto chosen = std::make_shared<std::vector<bool>>(kClusterSlots);
   slots.for_each([&](cluster::Slot slot) { (*chosen)[slot] = true; });
   return {.encoding = {.compression = persist::Compression::off, .checksum = false},
           .info = {},

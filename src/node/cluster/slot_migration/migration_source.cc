@@ -2,11 +2,11 @@
 
 #include "base/overloaded.h"
 #include "node/active/active_site.h"
+#include "node/clients/login.h"
 #include "node/clients/pause.h"
 #include "node/log/log_history.h"
 #include "node/search/search_driver.h"
 #include "resp/request_writer.h"
-#include "node/clients/login.h"
 
 namespace banyan::node {
 

@@ -37,7 +37,7 @@ search::KeyPermit key_permit_of(const commands::Call& call) {
 
 search::Scope whole_scope(Node& node) {
   if (!node.shared().routes.is_on()) return {};
-  return {.slot_count = search::kClusterSlots, .slots = ~search::Slots()};
+  return {.slot_count = kClusterSlots, .slots = ~search::Slots()};
 }
 
 std::string user_name_of(const commands::Call& call) {
@@ -48,7 +48,7 @@ search::Scope answerable(Node& node, search::Scope scope, Instant now) {
   const dispatch::Routes& routes = node.shared().routes;
   if (routes.is_on()) {
     const bool serves =
-        scope.slot_count == search::kClusterSlots && !routes.map().rises && routes.has_lease(now);
+        scope.slot_count == kClusterSlots && !routes.map().rises && routes.has_lease(now);
     scope.slots &= serves ? routes.at_hand() : search::Slots();
   } else if (scope.slot_count != 0 && stored_map_version(node.keyspace()) > scope.map_version) {
     scope.slots.reset();

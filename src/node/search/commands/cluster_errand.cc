@@ -31,7 +31,7 @@ class ClusterErrand final : public search::Errand {
   }
 
   search::Layout find_layout() override {
-    search::Layout layout{search::kClusterSlots};
+    search::Layout layout{kClusterSlots};
     addresses_.clear();
     for (const auto& [id, other] : node_.cluster_driver()->state().nodes) {
       if (!other.is_voter()) continue;

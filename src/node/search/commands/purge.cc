@@ -21,7 +21,7 @@ class Purge : public std::enable_shared_from_this<Purge> {
         database_(database),
         name_(name),
         definition_(node_.search().catalog_of(database_).find(name)->definition),
-        scope_(scope.value_or(search::Scope{search::kClusterSlots, 0, ~search::Slots()})),
+        scope_(scope.value_or(search::Scope{kClusterSlots, 0, ~search::Slots()})),
         is_part_(scope.has_value()),
         after_(std::move(after)),
         checks_homes_(!node_.policy().other_homes.empty()) {}

@@ -38,7 +38,7 @@ std::uint64_t count_keys(Bytes info) {
 }
 
 Result<SlotView> view_in_cluster(Bytes text) {
-  SlotView view{.assigned = changes::SlotSet(topology::Placement::kClusterSlots)};
+  SlotView view{.assigned = changes::SlotSet(kClusterSlots)};
   for (const topology::ClusterNode& node : topology::read_cluster_nodes(text)) {
     if (node.is_self) view.claim = changes::claim_of(node);
     if (node.is_primary && !node.is_away()) ++view.primaries;

@@ -132,7 +132,7 @@ Result<Extracted> Extraction::run() {
 Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
   owned_ = changes::set_of(plan_.point.shards[shard].slots, slots_);
   const bool has_log = spool_.of_shard(shard).size() > 0;
-  Replay replay(slots_ == topology::Placement::kClusterSlots,
+  Replay replay(slots_ == kClusterSlots,
                 {&repository_.env.files(), options_.temporary_directory,
                  options_.memory_bytes.value_or(os::allowed_memory_bytes() / 2)});
   TRY_DO(replay.use(plan_.backup->bases[shard].series_settings));

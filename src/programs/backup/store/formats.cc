@@ -7,6 +7,7 @@
 
 #include "base/crc.h"
 #include "base/number.h"
+#include "base/slot_counts.h"
 #include "base/take_until.h"
 #include "json/reader.h"
 #include "json/writer.h"
@@ -19,7 +20,6 @@ namespace {
 using changes::SlotRuns;
 
 constexpr Bytes kChecksumMember = R"(,"checksum":")";
-constexpr std::uint32_t kSlotCountMax = 16384;
 
 std::string hex_text(std::uint64_t number) { return fmt::format("{:016x}", number); }
 
@@ -69,7 +69,7 @@ class MemberReader {
     for (Bytes rest = text(object, name); !rest.empty();) {
       Bytes run = take_until(rest, ',');
       const auto first = parse_unsigned(take_until(run, '-')), last = parse_unsigned(run);
-      const bool is_valid = first && last && *first <= *last && *last < kSlotCountMax;
+      const bool is_valid = first && last && *first <= *last && *last < kClusterSlots;
       if (is_valid) all.emplace_back(*first, *last);
       expect(is_valid, name);
     }
@@ -231,7 +231,8 @@ Result<Backup> parse_backup(Bytes bytes) {
                          in.number<std::uint64_t>(open, "keys_after"),
                          in.number<std::uint64_t>(open, "keys_spared")};
   in.expect(!backup.bases.empty(), "bases");
-  in.expect(backup.slots == 0 || backup.slots == 1024 || backup.slots == kSlotCountMax, "slots");
+  in.expect(backup.slots == 0 || backup.slots == kCodisSlots || backup.slots == kClusterSlots,
+            "slots");
   TRY_DO(in.verdict());
   return backup;
 }

@@ -61,7 +61,7 @@ class ProxyErrand final : public search::Errand {
     client::Router& router = backend_.router;
     const client::SlotMapFollower* const follower = router.discovery().slot_map();
     const topology::SlotMap* const map = follower == nullptr ? nullptr : &follower->map();
-    search::Layout layout{router.is_cluster() ? search::kClusterSlots : router.deployment().slots,
+    search::Layout layout{router.is_cluster() ? kClusterSlots : router.deployment().slots,
                           map == nullptr ? 0 : map->version};
     places_ = router.has_one_group() ? std::vector<client::Place>{0}
               : router.is_cluster()  ? router.all_places()

@@ -124,11 +124,11 @@ TEST(LongReplay, counts_each_write_once_in_pieces_and_across_failovers) {
   std::size_t pieces = 0;
   const std::size_t journal_bytes = sites[1].site().journal().section_bytes();
   for (Slots left = Slots::all(); !left.empty(); ++pieces) {
-    const Slots piece =
-        next_piece(sites[1].site(),
-                   left.only(Slots::of(left.spans()[0].first,
-                                       std::min(left.spans()[0].first + 4000, kSlots - 1))),
-                   journal_bytes, sites[1]);
+    const Slots piece = next_piece(
+        sites[1].site(),
+        left.only(Slots::of(left.spans()[0].first,
+                            std::min<Slot>(left.spans()[0].first + 4000, kClusterSlots - 1))),
+        journal_bytes, sites[1]);
     sites[1].copy(sites[0], piece);
     left = left.without(piece);
     call_all(sites[1], "INCR %", 10);
@@ -147,10 +147,10 @@ TEST(LongReplay, a_piece_is_small_only_if_it_has_many_writes_and_many_keys) {
            1;
   };
   call_all(sites[1], "INCR k");
-  EXPECT_EQ(slots_in_piece(200 << 20), kSlots);
+  EXPECT_EQ(slots_in_piece(200 << 20), kClusterSlots);
   call_all(sites[1], "SET # " + std::string(1000, 'x'), 5000);
-  EXPECT_EQ(slots_in_piece(1000), kSlots);
-  EXPECT_LT(slots_in_piece(200 << 20), kSlots / 20);
+  EXPECT_EQ(slots_in_piece(1000), kClusterSlots);
+  EXPECT_LT(slots_in_piece(200 << 20), kClusterSlots / 20);
 }
 
 TEST(LongReplay, the_sections_that_a_copy_has_replaced_are_trimmed_in_steps) {

@@ -62,7 +62,7 @@ void Journal::forget(const Slots& slots) {
   for (auto& [number, writes] : covers_) writes = writes.without(lost);
   std::erase_if(covers_, [](const auto& cover) { return cover.second.empty(); });
   if (shards_.empty()) return;
-  generations_.resize(kSlots);
+  generations_.resize(kClusterSlots);
   for (const Slots::Span& span : lost.spans())
     for (Slot slot = span.first; slot <= span.last; ++slot) ++generations_[slot];
 }

@@ -75,7 +75,7 @@ Progress Progress::of(Slot first, Slot last) {
 }
 
 void Progress::append(Span span) {
-  CHECK(span.first <= span.last && span.last < kSlots);
+  CHECK(span.first <= span.last && span.last < kClusterSlots);
   CHECK(spans_.empty() || spans_.back().last < span.first);
   if (!spans_.empty() && spans_.back().last + 1 == span.first && spans_.back().seen == span.seen)
     spans_.back().last = span.last;
@@ -91,8 +91,8 @@ const Seen* Progress::at(Slot slot) const {
 template <class Visit>
 void Progress::walk(const Progress& other, const Visit& visit) const {
   auto ours = spans_.begin(), theirs = other.spans_.begin();
-  for (Slot first = 0; first < kSlots;) {
-    Slot last = kSlots - 1;
+  for (Slot first = 0; first < kClusterSlots;) {
+    Slot last = kClusterSlots - 1;
     const auto look = [&](auto& span, const std::vector<Span>& spans) -> const Seen* {
       if (span != spans.end() && span->last < first) ++span;
       if (span == spans.end()) return nullptr;
@@ -173,8 +173,8 @@ void Progress::replace(const Progress& other) {
 Progress Progress::unpack(Unpacker& in) {
   Progress progress;
   for (std::size_t left = in.count(); left > 0 && in.is_good(); --left) {
-    Span span{static_cast<Slot>(in.number(kSlots - 1)), static_cast<Slot>(in.number(kSlots - 1)),
-              Seen::unpack(in)};
+    Span span{static_cast<Slot>(in.number(kClusterSlots - 1)),
+              static_cast<Slot>(in.number(kClusterSlots - 1)), Seen::unpack(in)};
     if (span.first > span.last || (!progress.empty() && progress.spans_.back().last >= span.first))
       in.spoil();
     else

@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/slot_counts.h"
 #include "protocols/active/journal/packing.h"
 
 namespace banyan::active {
@@ -24,7 +25,6 @@ using Slot = std::uint32_t;
 
 // The low bits order the events within one millisecond.
 inline constexpr Time kTimePerMs = 1024;
-inline constexpr Slot kSlots = 16384;
 
 // Of two concurrent writes, the one with the greater dot counts as the later one.
 struct Dot {
@@ -79,14 +79,14 @@ class Progress {
     void pack(Packer& out) const { out.add(first, last, seen); }
   };
   static Progress of(Slot first, Slot last);
-  static Progress all() { return of(0, kSlots - 1); }
+  static Progress all() { return of(0, kClusterSlots - 1); }
   // The span must come after all existing spans.
   void append(Span span);
 
   const std::vector<Span>& spans() const { return spans_; }
   bool empty() const { return spans_.empty(); }
   bool is_one_span_of_all() const {
-    return spans_.size() == 1 && spans_[0].first == 0 && spans_[0].last == kSlots - 1;
+    return spans_.size() == 1 && spans_[0].first == 0 && spans_[0].last == kClusterSlots - 1;
   }
   const Seen* at(Slot slot) const;  // null if no span contains the slot
 
