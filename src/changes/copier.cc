@@ -32,7 +32,7 @@ void Copier::start() {
     found_ = progress;
     difference_ =
         progress.differs ? "an earlier run has left the target different from the source" : "";
-    // Earlier versions did not store the filter, so a position without one does not show that the
+    // Banyan 0.1 did not store the filter, so a position without one does not show that the
     // filter has changed.
     if (!progress.filter.empty() && progress.filter != settings_.filter.checksum()) {
       on_notice("the filter has changed since the last run, so a new snapshot is needed");

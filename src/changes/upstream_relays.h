@@ -10,7 +10,7 @@
 //
 // Vocabulary   The *id* of a relay stays the same for as long as its progress key exists. A *run*
 //              is one process of a relay, and is written as ID.TOKEN. The writer of a progress is
-//              ID.TOKEN.NUMBER, or TOKEN.NUMBER in the records of earlier versions.
+//              ID.TOKEN.NUMBER, or TOKEN.NUMBER in the records of versions before 0.3.
 // Threads      None; pure functions.
 #pragma once
 

@@ -37,7 +37,7 @@ struct Disk {
 };
 
 // `total` is the memory of the server's machine or container, or 0 if that is not known. A server
-// of an early version reports no disk, and derives its limit as if it had none.
+// before version 0.4 reports no disk, and derives its limit as if it had none.
 MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk = {});
 
 }  // namespace banyan::deploy

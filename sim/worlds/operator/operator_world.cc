@@ -144,7 +144,7 @@ class OperatorWorld {
     stage_.wait_until("a whole pass", [this, passes = passes_] { return passes_ > passes + 1; });
   }
 
-  // The sets first get the policy that earlier versions gave them.
+  // The sets first get the policy that versions before 0.3 gave them.
   void scale_to_zero_and_back() {
     client_.is_writing = false;
     change({{"paused", true}});

@@ -193,7 +193,7 @@ class RedisIndexReader {
       TRY(const std::uint64_t is_given, in_.number());
       if (is_given == 0) continue;
       TRY(const std::string value, name_text());
-      // Early versions save this name for every index.
+      // Early versions of RediSearch save this name for every index.
       if (value != "__payload") words_.insert(words_.end(), {std::string(option), value});
     }
     TRY(const double score, in_.real());

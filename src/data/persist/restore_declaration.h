@@ -3,8 +3,8 @@
 // administrator has chosen those data, however old they are.
 //
 // Vocabulary   A person leaves the file empty. A program writes the time into it, because Redis and
-//              earlier versions neither obey nor remove a declaration. It has *lapsed* if a server
-//              has saved data after that time.
+//              versions before 0.3 neither obey nor remove a declaration. It has *lapsed* if a
+//              server has saved data after that time.
 // Threads      None. The calls block on the disk.
 // Failure      Errc::io.
 #pragma once

@@ -87,7 +87,7 @@ Result<std::string> read_acl_text(Files& files, const std::string& path) {
                           colon == Bytes::npos ? why : why.substr(colon + 2)));
 }
 
-// An earlier version may have let this user run them.
+// The version for which this user was written may have let it run them (users/equivalents.h).
 static void note_barred_equivalents(Node& node, Bytes name, const Rights& rights) {
   const std::string rules = rights.describe() + ' ';
   const auto has_rule = [&rules](char sign, Bytes command) {

@@ -45,7 +45,7 @@ struct Restored {
     backup,   // what an administrator has restored, which ranks above them
   };
   Origin origin = Origin::saved;
-  // Earlier versions store no members (node/replication/stored_members.h). Their data files say
+  // Versions before 0.3 store no members (node/replication/stored_members.h). Their data files say
   // whether Sentinels were monitoring the node, but a snapshot may be older than those.
   bool was_watched = false, may_hide_group = false;
 };

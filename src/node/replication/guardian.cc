@@ -136,8 +136,8 @@ void Guardian::await_members() {
   core_.on_given_way(now());
 }
 
-// This primary may lack the file with its members, because it has lost its disk or ran an earlier
-// version. If it serves clients already, it stops only while it is blank and has not been copied.
+// This primary may lack the file with its members, because it has lost its disk or ran a version
+// before 0.3. If it already serves clients, it stops only while it is blank and was never copied.
 void Guardian::hear_of_loading(const replication::Address& member) {
   if (!has_started_ || node_.policy().is_replica || node_.settings().cluster.enabled) return;
   replication::Membership& membership = stored_.membership();

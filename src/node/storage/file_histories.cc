@@ -4,7 +4,7 @@
 
 namespace banyan::node {
 
-// Redis and earlier versions do not record the last write, so it may be the last byte.
+// Redis and versions before 0.3 do not record the last write, so it may be the last byte.
 std::optional<quorum::History> history_of(const persist::RdbHead& snapshot) {
   if (!snapshot.position && !snapshot.last_write) return std::nullopt;
   return describe_history(snapshot.ancestry, snapshot.position,

@@ -12,7 +12,7 @@ Newer newer_by_age(const CopyAges& ages, bool are_related) {
   // If there was no append-only file at the cut, that file is entirely older or entirely newer.
   if (ages.had_aof && ages.base_cut) {
     if (*ages.base_cut >= *ages.snapshot_cut) return Newer::append_only_file;
-    // The exception is a snapshot that an earlier version saved while it was replaying that file.
+    // The exception is a snapshot that a version before 0.3 saved while it replayed that file.
     const bool may_be_partial = !are_related && ages.aof_written > *ages.snapshot_cut - kSecond;
     return may_be_partial ? Newer::unknown : Newer::snapshot;
   }

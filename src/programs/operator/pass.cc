@@ -165,7 +165,7 @@ class Pass {
     TRY_DO(inventory_.read());
     TRY_DO(secrets_.read());
     Record& record = secrets_.record();
-    // An earlier version has not recorded the spec with which the servers went into hibernation.
+    // Versions before 0.4 have not recorded the spec with which the servers went into hibernation.
     if (record.accepted.empty() &&
         at(condition_in(owner_.object, "Ready"), "reason").text == "Hibernated")
       record.accepted = record.spec;

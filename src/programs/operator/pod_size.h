@@ -1,7 +1,7 @@
 // The memory limit of a server's pod, for a spec that gives `memory` and no `resources`.
 //
 // Vocabulary   A server that has a memory budget (docs/operation/memory.md) needs the *small*
-//              limit. An earlier version needs the *large* one, which has room for two copies.
+//              limit. A version before 0.4 needs the *large* one, with room for two copies.
 // Invariants   For a spec that names its image, the limit changes only if the pods have to be
 //              replaced anyway, or if a server says that it is too small. So an upgrade of the
 //              operator leaves such pods alone. For the same reason the formulas must not change.

@@ -60,7 +60,7 @@ std::string lone_volume_warning(Bytes member) {
 }
 
 // A pod that `kubectl scale` adds is no member, because it has no configuration file. The sets of
-// earlier versions lack the annotation.
+// versions before 0.3 lack the annotation.
 int count_members(const Inventory& inventory, const std::string& set) {
   if (const Object* const present = inventory.find(kStatefulSet, set)) {
     const Object& members = at(*present, "metadata.annotations", kMembersAnnotation);

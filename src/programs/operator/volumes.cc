@@ -90,7 +90,7 @@ Result<NextStep> keep_volumes(Scene& scene) {
   return first;
 }
 
-// The sets of earlier versions let Kubernetes delete claims.
+// The sets of versions before 0.3 let Kubernetes delete claims.
 Result<> retain_claims(Scene& scene) {
   for (const Object& set : scene.inventory.all(kStatefulSet))
     if (std::ranges::count(at(set, "spec.persistentVolumeClaimRetentionPolicy").items, "Delete",

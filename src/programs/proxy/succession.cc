@@ -23,7 +23,7 @@ constexpr std::uint64_t kClientsMeanwhile = 1'000'000;
 // The first byte of a message gives its kind.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
 constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q', kTopology = 'T';
-// Earlier versions cannot receive a client's state in parts, and accept one of up to this size.
+// Banyan 0.1 cannot receive a client's state in parts, and accepts one of up to this size.
 constexpr std::size_t kPartBytes = 176UL * 1024;
 // The topologies are sent before the successor reads, so they must fit into the socket's buffer.
 constexpr std::size_t kTopologyBytesMax = 16UL * 1024;

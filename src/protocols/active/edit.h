@@ -90,8 +90,8 @@ bool needs_home(const Write& write);  // its command has no rule (types/without_
 bool is_obeyed(const Write& write);
 
 // Stands for a key, cell or element, and is the same in all sites. The length is part of the seed,
-// because hash_bytes() alone gives "10" and "101" the same hash. The traces of earlier versions
-// lack it.
+// because hash_bytes() alone gives "10" and "101" the same hash. The traces of versions before
+// 0.3 lack it.
 std::uint64_t name_hash(Bytes text, std::uint64_t seed = 0, bool has_length = true);
 
 using Command = std::vector<Bytes>;

@@ -30,8 +30,8 @@ struct HomeMoves {
   }
 
   friend bool operator==(const HomeMoves&, const HomeMoves&) = default;
-  // The moves are stored at the end of a message or snapshot, where earlier versions neither write
-  // nor read anything.
+  // The moves are stored at the end of a message or snapshot, where Banyan 0.1 neither writes nor
+  // reads anything.
   void pack(Packer& out) const { out.add(by_pattern); }
   static HomeMoves unpack(Unpacker& in) {
     if (in.is_at_end()) return {};

@@ -52,7 +52,7 @@ struct Gossip {  // of PING, PONG, MEET
   // Of a primary of ours with primary-max-lag: see lag_floor.h. It has no id while it is unknown.
   std::optional<quorum::Position> floor{};
   std::uint64_t receivers_floor = 0;  // the offset that the receiver has last told as its floor
-  // Earlier versions of ours read the zone in the extension that Valkey has for a port. So the
+  // Banyan 0.1 reads the zone in the extension that Valkey has for a port. So the
   // zone and the ports have other numbers between our servers.
   bool has_our_numbers = false;
   bool has_secret = false;  // from Redis 8, in the extension that Valkey has for an IPv4 address

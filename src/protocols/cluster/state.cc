@@ -160,7 +160,7 @@ void restore(const Configuration& configuration, Instant now, AwakeInstant awake
     node.id = known.id;
     node.address = known.address;
     node.labels = known.labels;
-    // Earlier versions wrote separate ids for replicas.
+    // Version 47c6fe5 wrote separate ids for replicas.
     if (known.primary.is_none() && known.shard != known.id) node.shard = known.shard;
     // A node that was silent must be found silent again. A failure that a majority agreed on holds
     // until the node answers.

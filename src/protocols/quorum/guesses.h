@@ -1,5 +1,5 @@
-// Guesses about servers that do not report their history, namely Redis, Valkey and earlier versions
-// of Banyan. They report at most two replication ids, and do not distinguish writes from pings.
+// Guesses about servers that do not report their history, namely Redis, Valkey and Banyan 0.1.
+// They report at most two replication ids, and do not distinguish writes from pings.
 //
 // Threads   None; pure functions.
 #pragma once

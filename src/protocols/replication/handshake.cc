@@ -66,7 +66,7 @@ State step_after(State step, const LinkSettings& settings) {
   return State::psync_sent;
 }
 
-// Earlier releases compress for `capa zstd`, which Valkey 9.2 answers in another format. Every
+// Versions before 0.4 compress for `capa zstd`, which Valkey 9.2 answers in another format. Every
 // server stops at the first option that it does not know. Redis lacks `version` and Valkey lacks
 // `rdb-no-compress`, so only Banyan reads the last option.
 SendCommand old_request_for_compression(const LinkSettings& settings) {

@@ -73,7 +73,7 @@ void set_capa(Bytes value,
   for (const Extension extension : all_extensions())
     if (equals_ignoring_case(value, extension)) profile.extensions.insert(extension);
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
-  // Our earlier releases send this word after `history`. Valkey means another format by it.
+  // Versions before 0.4 send this word after `history`. Valkey means another format by it.
   if (equals_ignoring_case(value, "zstd") && profile.capa_history) profile.capa_zstd = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;

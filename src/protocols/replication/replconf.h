@@ -70,7 +70,7 @@ struct ReplicaProfile {
 };
 
 // A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
-// Redis, Valkey and earlier versions of Banyan ignore those two words.
+// Redis, Valkey and Banyan before 0.4 ignore those two words.
 inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
 // A replica that cannot search yet adds this word in the same way. Banyan 0.4 looks for kNeverLeads
 // only at the end, so this word comes first.

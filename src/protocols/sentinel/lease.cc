@@ -66,7 +66,7 @@ void check_route(const Group& group, Peer& peer, Step& step) {
 }
 
 // Tells a restarted primary what it must know before a stamp ends its wait. If it has lost its
-// disk, or ran an earlier version, it does not know its members.
+// disk, or ran a version before 0.3, it does not know its members.
 void inform_restarted(const Group& group, Peer& peer, Step& step) {
   using quorum::Tenure;
   if (&peer != &group.primary || !peer.info ||

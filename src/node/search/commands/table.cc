@@ -87,7 +87,7 @@ constexpr CommandSpec kConfigSubcommands[] = {
                .flags = kOfSettings,
                .syntax = "[option]",
                .run = get_search_settings}),
-    // It is outside the category @search, which earlier releases gave to applications.
+    // It is outside the category @search, which Banyan 0.4 gave to applications.
     {.name = "ft.config|set",
      .summary = "Changes a setting of search.",
      .complexity = "O(N) in the settings.",

@@ -49,7 +49,7 @@ WriterRecord parse_writer_record(Bytes text) {
                       .last_segment = number("last_segment"),
                       .has_ended = number("has_ended") != 0,
                       .takes_requests = number("takes_requests") != 0};
-  // Earlier versions name only the machine of the writer itself.
+  // Versions before 0.4 name only the machine of the writer itself.
   const resp::Value& accepted = json::member(*document, "accepted_host");
   record.accepted_on = {accepted.is_null() ? record.host : accepted.text,
                         json::member(*document, "accepted_machine").text};

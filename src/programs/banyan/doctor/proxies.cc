@@ -13,7 +13,7 @@ namespace {
 
 using operations::Level;
 
-// Returns the URLs of the servers behind a proxy. The INFO of an earlier version has no URLs, and
+// Returns the URLs of the servers behind a proxy. Before version 0.4, its INFO has no URLs, and
 // names only the first server of each group.
 std::vector<std::string> urls_in(const Fields& info) {
   std::vector<std::string> urls;

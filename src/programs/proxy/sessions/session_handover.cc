@@ -37,13 +37,13 @@ client::Words read_marked(Bytes word) {
   return {command.begin(), command.end()};
 }
 
-// An earlier version does not describe these.
+// Versions before 0.5 do not describe these.
 struct Additions {
   std::optional<ClientState> state = {};
   std::optional<std::string> handshake = {};
 };
 
-// A successor may be an earlier version, which would take an unknown word for a channel. It reads
+// A successor may be older than 0.4, and would then take an unknown word for a channel. It reads
 // only the first command of the state, so each newer part of the state is a further command.
 void resume_addition(Client& client, const std::vector<Bytes>& words, Additions& additions) {
   if (words.size() >= 2 && words[0] == "notice" &&
@@ -141,7 +141,7 @@ std::string describe_for_successor(Client& client) {
   std::vector<Bytes> parts = {"state"};
   for (const auto& [name, value] : state) parts.insert(parts.end(), {name, value});
   resp::append_command(out, parts);
-  // An earlier version reads only the short form, and takes the client for one that can move.
+  // Banyan 0.4 reads only the short form, and takes the client for one that can move.
   const std::string wish = std::to_string(static_cast<int>(client.notice.wish));
   if (departure_of(client) == Departure::moving) resp::append_command(out, {"notice", wish});
   if (client.notice.wish != NoticeWish::no_notice)
@@ -182,7 +182,7 @@ void resume_from_predecessor(Client& client, Bytes state) {
     client.subscriptions().add({way, std::string(word.substr(1))}, true);
   }
   if (additions.state && *additions.state != state_of(client)) return client.dismiss();
-  // An earlier version does not tell what belonged to the handshake, so only the protocol counts.
+  // Banyan 0.4 does not tell what belonged to the handshake, so only the protocol counts.
   if (client.notice.wish != NoticeWish::no_notice)
     client.notice.handshake = additions.handshake.value_or(
         state_of(client).size() == 1 ? describe_handshake(client) : "");
