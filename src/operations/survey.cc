@@ -203,8 +203,7 @@ void Survey::use_known_addresses(Facts& facts) const {
 
 // A primary lists a replica by the address from which it connects, which in a cluster need not be
 // the one that it announces. The port then identifies it, unless several replicas have that port.
-const std::string& Survey::mapped_replica(const std::string& primary,
-                                          const std::string& listed) const {
+std::string Survey::mapped_replica(const std::string& primary, const std::string& listed) const {
   if (nodes_.contains(listed)) return listed;
   const std::string port = listed.substr(machine_of(listed).size());
   const std::string* found = nullptr;

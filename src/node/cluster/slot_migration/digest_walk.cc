@@ -84,7 +84,8 @@ DigestWalk::DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::Slo
                                       worker_.loop().unix_ms())),
       digester_(node, work_for(is_checksum),
                 [over = std::move(over)](Result<std::string> digest, bool is_last) mutable {
-                  if (is_last || !digest) std::exchange(over, [](auto) {})(std::move(digest));
+                  if (is_last || !digest)
+                    std::exchange(over, [](const auto&) {})(std::move(digest));
                 }) {
   walk_->add_target(digester_);
 }
