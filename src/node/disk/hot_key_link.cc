@@ -92,7 +92,7 @@ void HotKeyLink::on_reply(const resp::Value& reply) {
   }
   if (reads.empty() || !disk.admit_fetch()) return ask_later(pause);
   disk.fetch(0, std::move(reads), dispatch::Promotion::lasting,
-             [this, pause, closings = closings_](auto) {
+             [this, pause, closings = closings_](const auto&) {
                if (closings == closings_) ask_later(pause);
              });
 }

@@ -28,7 +28,8 @@ bool LoadSpiller::may_spill_new(unsigned database, const store::Entry& entry) {
   if (!is_kept(database, entry)) return commands::may_go_cold(entry);
   // The key of this entry is among those that have been announced.
   const auto bytes = static_cast<std::int64_t>(entry.memory_bytes(kValueSamples)) - kStubBytes;
-  if ((kept_bytes_ += bytes) + keys_announced_ * kStubBytes > limit_) keeps_ = false;
+  kept_bytes_ += bytes;
+  if (kept_bytes_ + keys_announced_ * kStubBytes > limit_) keeps_ = false;
   return false;
 }
 

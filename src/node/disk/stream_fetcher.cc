@@ -26,7 +26,7 @@ bool StreamFetcher::must_wait(const Next& next) {
   if (may_block) return disk.promote_now(keys.take_reads()), false;
   is_waiting_ = is_reading_ = has_fetched_ = true;
   disk.fetch(0, keys.take_reads(), dispatch::Promotion::always,
-             [this](auto) { is_reading_ = false; });
+             [this](const auto&) { is_reading_ = false; });
   return true;
 }
 

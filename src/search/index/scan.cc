@@ -72,11 +72,11 @@ const store::Entry& Scan::bring_back(std::uint32_t number, const store::Entry& s
     is_needed |=
         index.first_scanned_field != Index::kNotScanned && index.extractor().has_type_of(stub);
   });
-  if (!is_needed) return stub;
-  work -= kWorkOfRead;
   auto& table = const_cast<store::Table&>(tables_.table(number));
   const store::Table::Slot slot =
       table.find(stub.key(), hash_bytes(stub.key(), keyspace_.secret()));
+  if (!is_needed) return *slot.entry();
+  work -= kWorkOfRead;
   values::EncodingLimits limits;
   limits.table_secret = keyspace_.secret();
   table.exchange(slot, commands::read_cold_value_now(stub, limits).release());

@@ -154,7 +154,7 @@ TEST_F(ExtractionTest, keys_of_a_slot_that_has_left_a_shard_do_not_come_back) {
 TEST_F(ExtractionTest, gives_the_same_values_if_they_do_not_fit_into_the_memory) {
   std::vector<std::string> keys, values;
   for (std::size_t i = 0; i < 600; ++i) {
-    keys.push_back(fmt::format("key{}", i));
+    keys.push_back("key" + std::to_string(i));
     values.emplace_back(5000 + i, static_cast<char>('a' + i % 26));
   }
   std::vector<Words> commands;
