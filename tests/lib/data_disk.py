@@ -85,7 +85,9 @@ def fill(node: Node, keys, version: int = 0) -> None:
 def check(node: Node, keys, version: int = 0) -> None:
     with node.client(timeout_s=60) as client:
         replies = in_pipelines(client, [("GET", key) for key in keys])
-    assert [key for key, reply in zip(keys, replies) if reply != value(key, version)] == []
+    wrong = [(key, str(reply)[:80]) for key, reply in zip(keys, replies)
+             if reply != value(key, version)]
+    assert not wrong, (len(wrong), wrong[:3], wrong[-1])
 
 
 def push_out(node: Node) -> None:
