@@ -2,7 +2,7 @@
 import random
 import socket
 
-from lib.cluster import ClusterClient, make_cluster, my_id, owners
+from lib.cluster import ClusterClient, make_cluster, my_id
 from lib.data_disk import (MB, SETTINGS, VALUE_BYTES, check, figure, fill, in_pipelines, push_out,
                            start, status, value)
 from lib.nodes import Nodes
@@ -342,7 +342,8 @@ def test_cold_values_move_to_another_shard(nodes: Nodes):
     fill(source, keys)
     slot = source.call("CLUSTER", "KEYSLOT", "b")
     source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", my_id(target))
-    wait_until(lambda: str(slot) in owners(target)[my_id(target)], "the slot has moved", 60)
+    wait_until(lambda: target.client().pipeline([("EXISTS", keys[0])]) == [1],
+               "the target serves the slot", 60)
     check(target, keys)
     assert ClusterClient(source).call("GET", keys[0]) == value(keys[0])
     wait_until(lambda: figure(source, "values") == 0, "the source has dropped its stubs", 30)
