@@ -203,16 +203,15 @@ void Survey::use_known_addresses(Facts& facts) const {
 
 // A primary lists a replica by the address from which it connects, which in a cluster need not be
 // the one that it announces. The port then identifies it, unless several replicas have that port.
-const std::string& Survey::mapped_replica(const std::string& primary,
-                                          const std::string& listed) const {
+std::string Survey::mapped_replica(const std::string& primary, const std::string& listed) const {
+  if (nodes_.contains(listed)) return listed;
   const std::string port = listed.substr(machine_of(listed).size());
-  const std::string* found = &listed;
-  int matches = 0;
-  if (!nodes_.contains(listed))
-    for (const auto& [address, node] : nodes_)
-      if (node.mapped_primary == primary && address.ends_with(port))
-        found = ++matches == 1 ? &address : &listed;
-  return *found;
+  const std::string* found = nullptr;
+  for (const auto& [address, node] : nodes_)
+    if (node.mapped_primary == primary && address.ends_with(port) &&
+        std::exchange(found, &address) != nullptr)
+      return listed;
+  return found == nullptr ? listed : *found;
 }
 
 // If one server is known under two addresses, the address that other nodes report is kept. This

@@ -135,7 +135,7 @@ class Survey {
   void remember_backups(UnixMs now);
   Node& name(const std::string& address, UnixMs now);
   void set_state(Node& node, Node::State state, UnixMs now);
-  const std::string& mapped_replica(const std::string& primary, const std::string& listed) const;
+  std::string mapped_replica(const std::string& primary, const std::string& listed) const;
   void use_known_addresses(Facts& facts) const;
   void note_handover(const std::string& from, const std::string& to);
   void merge_twins(const std::string& address, UnixMs now);
