@@ -14,7 +14,7 @@ SIM_SEEDS = 200  # of each world, in ./dev test --all
 FEWER_SEEDS = {"dashboard": 25, "operator": 24}  # in its place
 # These also run with all values on disk (sim/worlds/server_node.h).
 WORLDS_ON_DISK = ("cluster", "expiry", "histories", "indexes", "key_migration", "lag", "quorum",
-                  "replication", "slot_migration")
+                  "replication", "slot_migration", "workers")
 # The setups of the search of histories that every run of the tests takes, and those of a full run.
 SEARCHES = ["sentinel", "leases", "cluster", "quorum", "sentinel-aof-files", "leases-mixed-loads",
             "quorum-restores", "cluster-slots"]
