@@ -84,9 +84,13 @@ void Spiller::tick(bool hangs, std::uint64_t progress) {
   const MemoryLevel level = find_level_();
   if (level.used < level.limit / 5 * 4) forget_findings();
   const bool has_progressed = std::exchange(progress_, progress) != progress;
-  if (has_progressed || !holds_writers_) progressed_at_ = now;
+  if (has_progressed || !holds_writers_)
+    stalled_since_.reset();
+  else if (!stalled_since_)
+    stalled_since_ = now;
   const bool is_blocked = !segments_.has_room();
-  const bool is_stuck = hangs || (is_stuck_ ? is_blocked : now - progressed_at_ >= kPatience);
+  const bool has_stalled = stalled_since_ && now - *stalled_since_ >= kPatience;
+  const bool is_stuck = hangs || (is_stuck_ ? is_blocked : has_stalled);
   if (!is_stuck_.exchange(is_stuck) && is_stuck && is_blocked && !hangs)
     node_.logger().warning(
         "The files with the cold values fill data-disk-size, and cannot be compacted now, for "

@@ -74,7 +74,7 @@ class Spiller {
   std::atomic<bool> is_pass_under_pressure_ = false;
   std::atomic<std::int64_t> movable_bytes_ = 0;
   std::uint64_t progress_ = 0;
-  Instant progressed_at_{};
+  std::optional<Instant> stalled_since_;  // the first tick that found held writers and no progress
 };
 
 }  // namespace banyan::node
