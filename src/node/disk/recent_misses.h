@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/hash.h"
+
 namespace banyan::node {
 
 class RecentMisses {
@@ -33,15 +35,20 @@ class RecentMisses {
     const auto tag = static_cast<std::uint16_t>(hash >> 32 | 1);
     std::atomic<std::uint16_t>& place = tags_[hash & mask_];
     const std::uint16_t old = place.load(std::memory_order_relaxed);
-    // Two hot keys with the same place must not keep each other out for ever.
-    const bool stays =
-        old != 0 && old != tag && (++conflicts_ * 0x9e3779b97f4a7c15 ^ hash) >> 62 == 0;
+    // Hot keys with the same place must not keep each other out for ever, so the old one stays in
+    // one conflict of four. Consecutive draws must be independent, or some orders never succeed.
+    const bool stays = old != 0 && old != tag && draw() % 4 == 0;
     if (!stays) place.store(old == tag ? 0 : tag, std::memory_order_relaxed);
     return old == tag;
   }
 
  private:
   static constexpr std::int64_t kValueBytesMin = 1024;
+
+  std::uint64_t draw() {
+    const std::uint64_t state = ++conflicts_ * 0x9e3779b97f4a7c15;
+    return fold(state, state ^ 0xe7037ed1a0b428db);
+  }
 
   static std::size_t places_for(std::int64_t memory_limit, std::int64_t value_bytes) {
     const std::int64_t values = memory_limit / std::max(value_bytes, kValueBytesMin);
