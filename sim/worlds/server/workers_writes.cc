@@ -91,7 +91,8 @@ void a_run_is_applied_whole(Scene& s) {
   }
   // A replica that keeps values on disk applies all writes on one thread.
   const bool has_disk = find_server(s.stage.world(), s.replica)->settings().memory.disk_bytes != 0;
-  s.expect(has_applied_a_run(s) != has_disk, "the replica has applied no run, or one with a disk");
+  s.expect(has_applied_a_run(s) != has_disk,
+           "a replica must apply some writes in parallel without a disk, and none with one");
   *is_done = true;  // the onlookers could keep a slow replica busy for ever
   expect_the_same_data(s);
 }
