@@ -380,5 +380,16 @@ TEST(BalancerPolicy, says_when_the_memory_will_be_full) {
   EXPECT_NEAR(std::chrono::duration<double>(left).count(), 4 * 3600, 400);
 }
 
+TEST(BalancerPolicy, takes_one_step_of_the_memory_for_no_trend) {
+  Cluster cluster(3);
+  cluster.run(600s, 10s);
+  for (Load& each : cluster.slots) each[Measure::memory] += 600 * kMegabyte / kClusterSlots;
+  cluster.changed();
+  for (int minute = 0; minute < 70; ++minute) {
+    cluster.run(60s, 10s);
+    ASSERT_FALSE(cluster.policy->report().time_until_full) << "in minute " << minute;
+  }
+}
+
 }  // namespace
 }  // namespace banyan::balancer

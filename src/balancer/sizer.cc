@@ -49,8 +49,12 @@ void Sizer::forecast(std::span<const Shard> shards, Instant now) {
   memory_.emplace_back(now, use);
   if (memory_.size() > kPoints) memory_.pop_front();
   time_until_full_.reset();
+  // A single step, such as the second copy of a slot that moves, is not a trend.
   const auto [since, earlier] = memory_.front();
-  if (use < earlier + kNoise || std::ranges::any_of(shards, &Shard::evicts)) return;
+  const double midway = memory_[memory_.size() / 2].second;
+  if (std::min(use - midway, midway - earlier) < kNoise / 2 ||
+      std::ranges::any_of(shards, &Shard::evicts))
+    return;
   const double seconds =
       std::max(1 - use, 0.0) / (use - earlier) * std::chrono::duration<double>(now - since).count();
   if (seconds < kHorizonS) time_until_full_ = std::chrono::seconds(std::llround(seconds));
