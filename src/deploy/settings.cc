@@ -141,6 +141,9 @@ std::vector<Setting> read_settings(const Keys& keys, const Description& descript
     } else if (replicas_demanded_by(*made) >= description.copies) {
       keys.refuse(*entry, path,
                   "a primary would never take writes, because 'copies' includes the primary.");
+    } else if (made->name == "cluster-slot-stats-enabled" && made->value == "no" &&
+               description.balance.mode != balancer::Mode::off) {
+      keys.refuse(*entry, path, "'balance' needs the statistics of the slots.");
     } else if (!chosen.emplace(made->name, *made).second) {
       keys.refuse(*entry, path, "this setting is given twice, under two of its names.");
     }

@@ -101,6 +101,8 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"backup: {to: 's3://'}", "line 3: backup.to: the name of a bucket"},
       {"backup: {to: 's3://b', endpoint: store}", "line 3: backup.endpoint: https://host"},
       {"settings: {min-replicas-to-write: 3}", "line 3: settings.min-replicas-to-write: a primary"},
+      {"mode: cluster\nbalance: load\nsettings: {cluster-slot-stats-enabled: no}",
+       "line 5: settings.cluster-slot-stats-enabled: 'balance' needs"},
       {"settings: {primary-max-lag: 100}", "line 3: settings.primary-max-lag: argument must be 0"},
       {"backup:\n  to: b", "line 4: backup.to: s3://bucket/prefix or the absolute path"},
       {"backup:\nto: /b", "line 4: to: there is no such key"},
