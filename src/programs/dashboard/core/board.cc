@@ -226,9 +226,13 @@ Board::Summary Board::summarize(UnixMs now) {
           .alerts = alert_receivers_};
 }
 
-std::string Board::refresh(UnixMs now) {
+std::string Board::refresh(UnixMs now, bool has_paused) {
   survey_.conclude(now);
   verdict_ = judge(survey_, {.proxies = proxies_, .findings = balance_findings_});
+  if (has_paused && verdict_.level != Level::bad) {
+    verdict_.is_searching = true;
+    verdict_.headline = "The dashboard has not run for a while, and is asking the servers again.";
+  }
   latencies_.forget_silent(survey_);
   figures_.look(survey_, latencies_);
   history_.look(survey_, figures_, now);

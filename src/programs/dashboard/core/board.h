@@ -40,8 +40,8 @@ class Board {
   void set_own_problem(const std::string& topic, std::string text);
 
   // Call this once a second. Returns the events that bring browsers up to date from the last
-  // refresh.
-  std::string refresh(UnixMs now);
+  // refresh. If the dashboard `has_paused`, its survey is old, and is no evidence of service.
+  std::string refresh(UnixMs now, bool has_paused = false);
 
   std::string deployment() const;
   // Only users who may read data get the patterns of the keys.

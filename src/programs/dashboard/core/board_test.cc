@@ -19,6 +19,16 @@ TEST(DashboardBoard, a_server_alone) {
   EXPECT_EQ(all.headline(), "No server can be reached.");
 }
 
+TEST(DashboardBoard, claims_no_service_from_before_its_own_pause) {
+  Board board(*client::parse_url("redis://10.0.0.1"));
+  board.survey().on_info("10.0.0.1:6379", read_info("role:master\nrun_id:a\n"), 1000);
+  (void)board.refresh(60'000, true);
+  EXPECT_TRUE(board.deployment().contains("is asking the servers again"));
+  board.survey().on_info("10.0.0.1:6379", read_info("role:master\nrun_id:a\n"), 60'001);
+  (void)board.refresh(61'000);
+  EXPECT_TRUE(board.verdict().headline.starts_with("Serving"));
+}
+
 TEST(DashboardBoard, finds_replicas_of_a_primary_and_the_primary_of_a_replica) {
   Watching all("redis://10.0.0.2");
   all.replica("10.0.0.2:6379", "10.0.0.1:6379");

@@ -1,5 +1,7 @@
 #include "programs/dashboard/core/poller.h"
 
+#include <utility>
+
 namespace banyan::dashboard {
 namespace {
 
@@ -27,7 +29,10 @@ Poller::Poller(Loop& loop, client::Deployment deployment, Board& board, OnEvents
 }
 
 void Poller::tick() {
-  const std::string events = board_.refresh(loop_.unix_ms());
+  const UnixMs now = loop_.unix_ms();
+  const std::chrono::milliseconds gap(now - std::exchange(ticked_, now));
+  const std::string events =
+      board_.refresh(now, gap > Surveyor::kInterval + Surveyor::kReplyTimeout);
   surveyor_.follow_survey();
   timer_ = loop_.call_after(Surveyor::kInterval, [this] { tick(); });
   on_events_(events);

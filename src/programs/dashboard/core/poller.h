@@ -26,6 +26,7 @@ class Poller {
   Board& board_;
   OnEvents on_events_;
   Surveyor surveyor_;
+  UnixMs ticked_ = loop_.unix_ms();  // by the wall clock, which also runs while a machine sleeps
   TimerId timer_ = TimerId::none;
 };
 
