@@ -1,5 +1,7 @@
 """JSON documents between active sites."""
 import json
+import random
+import time
 
 from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
@@ -111,3 +113,27 @@ def test_a_site_of_a_version_without_documents_is_refused(nodes: Nodes):
     fra.start()
     sites.wait_equal()
     assert agreed(sites.nodes) == []
+
+
+def test_appends_to_a_large_document_do_not_repeat_it_at_every_tick(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+    size = 4 << 20
+    padding = random.Random(1).randbytes(size // 2).hex()
+    ams.call("JSON.SET", "d", "$", json.dumps({"list": [], "padding": padding}))
+    sites.wait_equal()
+
+    def logged() -> int:
+        return int(ams.info("replication")["master_repl_offset"])
+    with ams.client() as first, fra.client() as second:
+        before, began, count = logged(), time.monotonic(), 0
+        while time.monotonic() < began + 3:
+            for client in (first, second):
+                client.send("JSON.ARRAPPEND", "d", "$.list", count := count + 1)
+            for client in (first, second):
+                client.read()
+    copies, seconds = (logged() - before) / size, time.monotonic() - began
+    # A repair is logged once in its own site and twice in the other, and each pauses for 2 s.
+    assert 0.5 < copies < 3 * (seconds / 2 + 2), (copies, seconds)
+    sites.wait_equal()
+    assert sorted(agreed(sites.nodes)["list"]) == list(range(1, count + 1))

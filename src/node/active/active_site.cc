@@ -9,6 +9,10 @@ namespace banyan::node {
 
 constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
 constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
+// A repair repeats a whole value, and is due again at once while two sites keep changing it. A
+// pause in proportion to its size bounds what that costs, and the next repair covers all changes.
+constexpr std::int64_t kRepairBytesPerMs = 2000;
+constexpr Duration kRepairPauseMax = 5s;
 // Sections that stay in the journal this long indicate that a site is disconnected. The merge will
 // need their index, so it is built in advance.
 constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
@@ -334,7 +338,9 @@ void ActiveSite::tick() {
   follow_clocks();
   advance_kept();
   uses_->tick();
-  is_maintaining_ = true;
+  is_maintaining_ =
+      is_maintaining_ || context_->now() >= repairs_due_ || !data().site().has_repairs() ||
+      data().site().journal().section_bytes() > journal_limit().bytes + SiteData::kSpareBytes;
   // A migration that ended in a crash or a failover can leave state for slots that this node does
   // not own. That state is removed here.
   const active::Slots others = data().site().has().without(slots_.owned).without(slots_.importing);
@@ -424,8 +430,13 @@ bool ActiveSite::maintain() {
   const active::Peers::Limit limit = journal_limit();
   const bool was_whole = site.rested().has(site.trimmed());
   data().alone([&] {
+    const std::int64_t before = node_.log().next().bytes();
+    const bool has_repairs = site.write_repairs(data(), kRepairBytesAtOnce);
+    const Duration pause = 1ms * ((node_.log().next().bytes() - before) / kRepairBytesPerMs);
+    const Instant now = context_->now();
+    repairs_due_ = std::min(std::max(repairs_due_, now) + pause, now + kRepairPauseMax);
     context_->is_trimming =
-        site.write_repairs(data(), kRepairBytesAtOnce) ||
+        has_repairs ||
         site.parked().restore_early(data().peers().stable(), horizon_->certain(), data()) ||
         data().peers().trim(limit, data());
     if (!context_->is_trimming) site.write_floor(data().peers().confirmed(), data());

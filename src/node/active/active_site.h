@@ -133,6 +133,7 @@ class ActiveSite {
   SiteSlots slots_{active::Slots::all(), active::Slots::all(), {}};
 
   bool has_started_ = false, leads_ = false, is_maintaining_ = false;
+  Instant repairs_due_{};     // after large repairs, the next ones wait until then
   bool has_met_all_ = false;  // as a primary, this node has once had the writes of all sites
   bool is_reading_ = false;   // a replica has more of its log to read
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;
