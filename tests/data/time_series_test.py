@@ -261,6 +261,63 @@ def test_an_overwritten_sample_keeps_the_expired_ones_in_the_open_bucket(nodes: 
     assert {name: node.call("TS.GET", name)[1] for name in expected} == expected
 
 
+def daily_rule(node, aggregator: str, minutes: int) -> None:
+    """The source keeps only an hour. Its values are 5 for 500 minutes, and 100 afterwards."""
+    node.call("TS.CREATE", "raw", "RETENTION", 60)
+    node.call("TS.CREATE", "days")
+    node.call("TS.CREATERULE", "raw", "days", "AGGREGATION", aggregator, 1440)
+    node.call("TS.MADD", *[word for time in range(0, minutes, 2)
+                           for word in ("raw", time, 5 if time < 500 else 100)])
+
+
+def test_deleting_the_newest_sample_spares_a_closed_bucket_with_expired_ones(nodes: Nodes):
+    node = nodes.banyan()
+    daily_rule(node, "count", 1430)
+    node.call("TS.ADD", "raw", 1440, 999)
+    assert node.call("TS.DEL", "raw", 1440, 1440) == 1
+    node.call("DEBUG", "RELOAD")
+    node.call("TS.MADD", "raw", 1435, 1, "raw", 1441, 1, "raw", 2880, 1)
+    assert node.call("TS.RANGE", "days", "-", "+") == [[0, "715"], [1440, "1"]]
+
+
+def test_a_deletion_that_finds_no_sample_spares_the_buckets(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("TS.CREATE", "raw", "RETENTION", 10, "CHUNK_SIZE", 48)
+    node.call("TS.CREATE", "counts")
+    node.call("TS.CREATERULE", "raw", "counts", "AGGREGATION", "count", 100)
+    node.call("TS.MADD", *[word for time in range(900) for word in ("raw", time, time / 7)])
+    node.call("TS.ALTER", "raw", "RETENTION", 0)
+    assert node.call("TS.DEL", "raw", 101, 102) == 0
+    assert node.call("TS.RANGE", "counts", 100, 100) == [[100, "100"]]
+
+
+def test_a_late_sample_keeps_the_expired_ones_in_an_area_and_a_minimum(nodes: Nodes):
+    node = nodes.banyan()
+    late = [(591, 300), (594, 0), (598, 50), (594, 70)]
+    for aggregator in ("twa", "min"):
+        node.call("FLUSHALL")
+        daily_rule(node, aggregator, 600)
+        node.call("TS.CREATE", "whole")
+        for time, value in [(time, 5 if time < 500 else 100) for time in range(0, 600, 2)] + late:
+            node.call("TS.ADD", "whole", time, value, "ON_DUPLICATE", "LAST")
+        for time, value in late:
+            node.call("TS.ADD", "raw", time, value, "ON_DUPLICATE", "LAST")
+        [[_, exact]] = node.call("TS.RANGE", "whole", "-", "+", "AGGREGATION", aggregator, 1440)
+        expected = float(exact) if aggregator == "twa" else 0  # an overwritten extreme stays
+        assert abs(float(node.call("TS.GET", "days", "LATEST")[1]) - expected) < 1e-9
+
+
+def test_a_rule_that_rests_can_be_deleted(nodes: Nodes):
+    node = nodes.banyan()
+    daily_rule(node, "sum", 10)
+    payload = node.call("DUMP", "days")
+    node.call("DEL", "days")
+    node.call("TS.DELETERULE", "raw", "days")
+    node.call("RESTORE", "days", 0, payload)
+    node.call("TS.ADD", "raw", 1440, 1)
+    assert node.call("TS.RANGE", "days", "-", "+") == []
+
+
 def test_a_relay_copies_series_with_their_rules(nodes: Nodes):
     source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
     samples = started(source)
@@ -311,3 +368,17 @@ def test_a_user_reads_only_permitted_series_but_fills_their_destinations(nodes: 
                                    ("TS.DELETERULE", "raw", "raw:max")])
     assert all(isinstance(reply, ReplyError) for reply in replies), replies
     assert node.call("TS.RANGE", "raw:max", "-", "+") == [[0, "1"]]
+
+
+def test_one_selector_must_allow_both_a_query_by_labels_and_its_keys(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("TS.ADD", "secret", 1, 42, "LABELS", "k", "v")
+    node.call("ACL", "SETUSER", "app", "on", ">word", "~own:*", "+@all", "(~* +exists +ts._part)")
+    all_slots = b"\x01\x80\x80\x01\x00\x01\x01"
+    with node.client() as client:
+        client.call("AUTH", "app", "word")
+        whole, part = client.pipeline([("TS.MGET", "FILTER", "k=v"),
+                                       ("TS._PART", all_slots, "ts.mget", "FILTER", "k=v")])
+        assert str(whole).startswith("NOPERM") and b"NOPERM" in part, (whole, part)
+        node.call("ACL", "SETUSER", "app", "(~secret +ts.mget)")
+        assert client.call("TS.MGET", "FILTER", "k=v") == [[b"secret", [], [1, "42"]]]

@@ -40,6 +40,30 @@ double result_so_far(const Series& source, const Rule& rule) {
   return (again.count == running.count ? again : running).result();
 }
 
+// Takes a late sample into what a rule has gathered from samples of which some have expired. An
+// extreme that is overwritten stays, because the next one is unknown.
+void correct(Accumulator& gathered, const Series& source, const Bucket& open, Sample sample,
+             std::optional<double> replaced) {
+  if (gathered.try_correct(replaced, sample.value) || std::isnan(sample.value)) return;
+  if (replaced && std::isnan(*replaced)) replaced.reset();
+  const Aggregator kind = gathered.aggregator;
+  if (kind != Aggregator::twa) {
+    const bool is_extreme =
+        kind == Aggregator::min || kind == Aggregator::max || kind == Aggregator::range;
+    if (is_extreme || (!replaced && kind != Aggregator::count_all)) gathered.add(sample);
+    return;
+  }
+  const auto before = first_numbers(source.samples(), {open.start, sample.time - 1}, true, 1);
+  const auto after = first_numbers(source.samples(), {sample.time + 1}, false, 1);
+  if (after.empty() && !replaced) return gathered.add(sample);
+  if (before.empty()) return;
+  const Sample left = before[0], right = after.empty() ? sample : after[0];
+  const double old =
+      replaced ? *replaced : interpolate(left, right, static_cast<std::uint64_t>(sample.time));
+  gathered.sum += (sample.value - old) * static_cast<double>(right.time - left.time) / 2;
+  if (after.empty()) gathered.last = sample;
+}
+
 }  // namespace
 
 std::span<Rule> Compaction::rules() {
@@ -134,12 +158,16 @@ void Compaction::catch_up(Rule& rule, Series& destination, Timestamp last_time,
 void Compaction::after_append(Sample sample, Timestamp last_time) {
   for (Rule& rule : rules()) {
     if (!rule.open) rule.open = rule.bucket_of(sample.time);
-    if (rule.open->ends_after(sample.time)) [[likely]] {
+    if (rule.open->contains(sample.time)) [[likely]] {
       rule.gathered.add(sample);
       continue;
     }
     Series* const destination = writable_destination(rule);
     if (destination == nullptr) continue;
+    if (sample.time < rule.open->start) {  // a deletion has left the newest bucket closed
+      write_again(rule, *destination, rule.bucket_of(sample.time));
+      continue;
+    }
     if (!rule.open->ends_after(last_time)) catch_up(rule, *destination, last_time, sample.time);
     feed(rule, *destination, sample);
   }
@@ -165,8 +193,7 @@ void Compaction::write_again(const Rule& rule, Series& destination, const Bucket
   put(rule, destination, {bucket.start, value});
 }
 
-// The open bucket is computed again from its samples, unless some of them may have expired and its
-// value can do without them.
+// The open bucket is computed again from its samples, unless some of them may have expired.
 void Compaction::after_late_sample(Timestamp time, std::optional<double> replaced) {
   is_late_ = true;
   const Sample sample{time, source_.samples().find(time).value_or(NAN)};
@@ -179,9 +206,11 @@ void Compaction::after_late_sample(Timestamp time, std::optional<double> replace
     } else if (bucket.start == open.start) {
       if (rule.open && !replaced && rule.gathered.ignores_order()) {
         rule.gathered.add(sample);
-      } else if (!rule.open || open.start >= source_.horizon() ||
-                 !rule.gathered.try_correct(replaced, sample.value)) {
+      } else if (!rule.open || open.start >= source_.horizon() || rule.gathered.count == 0 ||
+                 rule.gathered.aggregator == Aggregator::last) {
         gather_again(rule, open);
+      } else {
+        correct(rule.gathered, source_, open, sample, replaced);
       }
     }
   }
@@ -199,12 +228,16 @@ void Compaction::erase_for_rule(Rule& rule, Series& destination, TimeRange range
   if (!rule.open || range.to < open.start || !open.ends_after(range.from)) return;
   gather_again(rule, open);
   if (!source_.samples().empty() && source_.samples().last().time >= open.start) return;
-  // The open bucket has lost all its samples, so the one before it is opened again.
+  // The open bucket has lost all its samples, so the one before it is opened again, unless some of
+  // its own have expired.
   rule.open.reset();
   rule.gathered = {rule.gathered.aggregator};
   if (source_.samples().empty()) return;
   const Bucket newest = rule.bucket_of(source_.samples().last().time);
-  if (erase(rule, destination, {newest.start, newest.start})) gather_again(rule, newest);
+  if (newest.start < source_.horizon() && destination.samples().find(newest.start))
+    rule.open = rule.bucket_of(newest.last_time() + 1);
+  else if (erase(rule, destination, {newest.start, newest.start}))
+    gather_again(rule, newest);
 }
 
 void Compaction::after_erase(TimeRange range, Timestamp last_time) {

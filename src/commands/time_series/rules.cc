@@ -48,15 +48,15 @@ Result<> delete_rule(Call& call) {
   TRY(const Database::Place place, find_to_change(call, call.key(0)));
   Series& source = writable(call.db, place);
   const auto is_meant = [&](const time_series::Rule& it) { return it.destination == call.arg(2); };
-  Database::Place destination;
-  if (const time_series::Links* const links = source.links())
-    if (const auto rule = std::ranges::find_if(links->rules, is_meant); rule != links->rules.end())
-      destination = find_destination(call.db, source, *rule);
-  if (!destination) return refuse("compaction rule does not exist");
-  writable(call.db, destination).links_to_change().source.reset();
+  if (source.links() == nullptr || std::ranges::none_of(source.links()->rules, is_meant))
+    return refuse("compaction rule does not exist");
+  // A rule that rests is deleted too, because a RESTORE of its destination would wake it.
+  const Database::Place destination =
+      find_destination(call.db, source, *std::ranges::find_if(source.links()->rules, is_meant));
+  if (destination) writable(call.db, destination).links_to_change().source.reset();
   std::erase_if(source.links_to_change().rules, is_meant);
   call.db.changed(call.key(0), EventKind::module, "ts.deleterule:src");
-  call.db.changed(call.key(1), EventKind::module, "ts.deleterule:dest");
+  if (destination) call.db.changed(call.key(1), EventKind::module, "ts.deleterule:dest");
   call.reply.ok();
   return {};
 }

@@ -267,9 +267,11 @@ Result<> delete_samples(Call& call) {
         "When a series has compactions, deleting samples or compaction buckets beyond the series "
         "retention period is not possible");
   const Timestamp last_time = series.samples().empty() ? 0 : series.samples().last().time;
-  call.reply.integer(static_cast<std::int64_t>(series.erase(range.from, range.to)));
+  const std::size_t erased = series.erase(range.from, range.to);
+  call.reply.integer(static_cast<std::int64_t>(erased));
   Compaction compaction(call, series);
-  compaction.after_erase(range, last_time);
+  // Samples that expired under an earlier, shorter retention live on only in their buckets.
+  if (erased != 0) compaction.after_erase(range, last_time);
   call.db.changed(call.key(), EventKind::module, "ts.del");
   if (compaction.has_effects()) compaction.log_with(call.words);
   return {};

@@ -7,6 +7,8 @@
 
 #include <fmt/core.h>
 
+#include <array>
+
 #include "search/coordinator/coordinator.h"
 #include "users/users.h"
 
@@ -29,9 +31,13 @@ inline Permit permit_for(std::shared_ptr<const users::User> user, commands::Foun
   };
 }
 
-inline KeyPermit key_permit_for(std::shared_ptr<const users::User> user, unsigned database) {
-  return [user = std::move(user), database](Bytes key) -> Result<> {
-    if (user->rights().may_read(key, database)) return {};
+// As for any command, one selector must allow both the command and the key.
+inline KeyPermit key_permit_for(std::shared_ptr<const users::User> user, commands::Found command,
+                                unsigned database) {
+  return [user = std::move(user), command, database](Bytes key) -> Result<> {
+    const std::array<Bytes, 1> words = {command.spec->name};
+    for (const users::Selector& each : user->rights().selectors())
+      if (each.may_read(key) && !each.check(command, words, {}, database)) return {};
     return fail(Errc::custom,
                 "NOPERM TSDB: current user doesn't have read permission to one or more keys that "
                 "match the specified filter");

@@ -30,9 +30,10 @@ search::Permit permit_of(const commands::Call& call) {
 }
 
 search::KeyPermit key_permit_of(const commands::Call& call) {
+  const Bytes query = call.spec.name == "ts._part" ? call.arg(2) : call.spec.name;
   if (!call.session.is_limited()) return nullptr;
   return search::key_permit_for(std::static_pointer_cast<const users::User>(call.session.user),
-                                call.db.number());
+                                call.registry.look_up_in_stream(query), call.db.number());
 }
 
 search::Scope whole_scope(Node& node) {

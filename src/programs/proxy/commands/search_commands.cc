@@ -183,10 +183,10 @@ void coordinate_search(const Call& call) {
       [](const search::Definition&, bool) { return Result<>(); }};
   settings.protocol = call.protocol() == 3 ? resp::Protocol::resp3 : resp::Protocol::resp2;
   if (const auto user = limited_user_of(client)) {
-    settings.permit = search::permit_for(
-        user, client.worker().common().user_file->registry().resolve(call.words()), call.words(),
-        0);
-    settings.key_permit = search::key_permit_for(user, 0);
+    const commands::Found command =
+        client.worker().common().user_file->registry().resolve(call.words());
+    settings.permit = search::permit_for(user, command, call.words(), 0);
+    settings.key_permit = search::key_permit_for(user, command, 0);
   }
   PendingReply& pending = begin_server_call(client, call.request, call.request.raw.size());
   follow_write(client, pending, call.request.facts);

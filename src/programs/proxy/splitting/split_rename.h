@@ -2,7 +2,7 @@
 //
 // How it works  A rehearsal (split_call.h) checks that the user may run the command itself. A
 //               rename then watches the source, copies it with its time of expiry, and deletes it
-//               in a transaction. If the source has changed in between, RENAME begins again.
+//               in a transaction. If the source has changed in between, both keys stay.
 // Invariants    The source is deleted last, and only if the destination has received the value that
 //               the source still has.
 // Threads       Only the worker's thread calls it.
