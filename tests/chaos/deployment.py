@@ -152,8 +152,10 @@ class Deployment:
     def new_member(self, name: str, kind: Kind, program: Path, number: int | None = None) -> Member:
         self.names[name] += 1
         name += str(self.names[name])
-        member = Member(name, kind, program, self.network.add(name, number),
-                        Disk(self.folder / name), self.logs / f"{name}.log")
+        # Nobody empties a relay's file, which gets the whole value of a key at each change.
+        disk = Disk(self.folder / name, size_mb=1200 if kind is Kind.relay else 300)
+        member = Member(name, kind, program, self.network.add(name, number), disk,
+                        self.logs / f"{name}.log")
         if kind in (Kind.server, Kind.sentinel):
             member.tls = self.tls
             member.arguments = ["server.conf", *["--sentinel"] * (kind is Kind.sentinel)]

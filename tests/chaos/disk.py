@@ -28,10 +28,10 @@ def mount_memory(folder: Path, size_mb: int) -> None:
 
 
 class Disk:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, size_mb: int) -> None:
         self.folder, self.state_file = folder, folder.with_name(folder.name + ".disk")
         folder.mkdir()
-        mount_memory(folder, size_mb=300)
+        mount_memory(folder, size_mb)
         self.state_file.write_bytes(bytes(SYNCED_AT + FILES * SYNCED.size))
         with self.state_file.open("r+b") as file:
             self.state = mmap.mmap(file.fileno(), 0)

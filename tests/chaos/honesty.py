@@ -129,8 +129,11 @@ class Honesty:
                                             before == probe(member, group, has_stock))
         leads, state = before or (False, "")
         role = "primary" if leads else "replica"
+        # The other sites follow one primary. The second one must fail, because its writes are lost.
+        is_second = leads and status == 503 and len(self.deployment.sites) > 1 and \
+            any(each.is_up and each.leads() for each in group.servers if each is not member)
         if self.is_repeated(member, "health", is_steady and state != "answers OOM" and
-                            status == (503 if state == SERVES else 200)):
+                            not is_second and status == (503 if state == SERVES else 200)):
             self.journal.find("honesty/health", f"/health of the {role} {member} answers {status} "
                                                 f"while it {state}")
         if self.is_repeated(member, "doctor", is_steady and leads and state.startswith("answers")) \

@@ -37,6 +37,14 @@ def order_failover(operator: Operator, group: Group, is_plain: bool) -> None:
         sentinel.call("SENTINEL", "FAILOVER", group.name, *([] if is_plain else ["COORDINATED"]))
 
 
+def demote_second_primaries(operator: Operator) -> None:
+    """A primary that was down when it was replaced returns as a second one, as the dashboard's plan
+    has warned. Without Sentinels, it is the operator who must confirm the remedy."""
+    for problem in operator.api("deployment")["problems"]:
+        if problem["code"] == "two_primaries":
+            shards.run_job(operator, "remedy", {key: problem[key] for key in ("code", "subject")})
+
+
 def fail_over(operator: Operator, group: Group | None = None, is_plain: bool = False) -> None:
     chosen = group or any_group(operator.site, operator.chance)
     old = operator.insist(chosen.primary)
@@ -46,6 +54,8 @@ def fail_over(operator: Operator, group: Group | None = None, is_plain: bool = F
         require(chosen.primary() is not old, f"{old} still leads")
 
     def attempt() -> None:
+        if operator.deployment.plan.has("sharded-without-sentinels"):
+            demote_second_primaries(operator)
         if chosen.primary() is old:
             order_failover(operator, chosen, is_plain)
             try:
