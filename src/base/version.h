@@ -5,7 +5,7 @@
 
 namespace banyan {
 
-inline constexpr std::string_view kBanyanVersion = "0.4.0";
+inline constexpr std::string_view kBanyanVersion = "0.5.0";
 // The Redis version whose behaviour we match.
 inline constexpr std::string_view kRedisVersion = "8.8.0";
 inline constexpr int kRedisVersionNumber = 0x080800;
