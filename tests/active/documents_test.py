@@ -115,6 +115,21 @@ def test_a_site_of_a_version_without_documents_is_refused(nodes: Nodes):
     assert agreed(sites.nodes) == []
 
 
+def test_a_site_that_was_rolled_back_gets_no_definitions_that_it_would_skip(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+    fra.kill()
+    standing = b"\x01\x00\xff\x7f\x00\x00" * 3 + bytes([0, 0, 0, 0, 1, 5])
+    follow = ("ACTIVE", "PEER", "FOLLOW", "fra", standing, "ams", "ams,fra", 16)
+    ams.call("FT.DICTADD", "d", "word")
+    assert "Upgrade fra" in ams.error_of(*follow)
+    ams.call("FT.DICTDEL", "d", "word")
+    with ams.client() as link:
+        wait_until(lambda: not isinstance(link.pipeline([follow])[0], ReplyError), "fra may link")
+        refusal, = link.pipeline([("ACTIVE", "PEER", "PULL")])
+    assert isinstance(refusal, ReplyError) and "Upgrade fra" in str(refusal)
+
+
 def test_appends_to_a_large_document_do_not_repeat_it_at_every_tick(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes

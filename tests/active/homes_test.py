@@ -73,6 +73,21 @@ def test_the_new_home_has_the_locks_of_the_old_one_before_it_grants_any(nodes: N
     assert fra.call("GET", "lock:a") == b"old"
 
 
+def test_a_move_counts_as_unsent_until_the_other_site_has_it(nodes: Nodes):
+    sites = Sites(nodes, active_home=["lock:*", "fra"])
+    ams, fra = sites.nodes
+    sites.cut()
+    assert "takes precedence" in fra.error_of("ACTIVE", "HOME", "lock:7", "ams")
+    fra.call("ACTIVE", "HOME", "lock:*", "ams")
+
+    def is_sent() -> bool:
+        return "unsent_bytes=0," in " ".join(fra.info("active").values())
+    assert not is_sent()
+    sites.mend()
+    wait_until(is_sent, "the move is sent")
+    assert ams.call("SET", "lock:a", 1) == "OK"
+
+
 def test_a_lock_lasts_at_its_home_when_the_clock_of_another_site_is_ahead(nodes: Nodes):
     sites = Sites(nodes, appendonly="yes", active_home=["lock:*", "ams"])
     ams, fra = sites.nodes

@@ -11,6 +11,7 @@
 
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
+#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -85,6 +86,8 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
     if (standing.protocol() < active::kProtocolOfNewerTypes &&
         !describe(type).newer_commands.empty() && node_.keyspace().has(store::rarity_of(type)))
       return fail(context_->refuse_documents(words[1], describe(type).plural));
+  if (standing.protocol() < active::kProtocolOfNewerTypes && node_.search().has_newer_catalogs())
+    return fail(context_->refuse_documents(words[1], "definitions for search"));
   // A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(words[1]) > 0 && context_->may_write())

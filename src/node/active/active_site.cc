@@ -1,6 +1,7 @@
 #include "node/active/active_site.h"
 
 #include "base/amounts.h"
+#include "base/glob.h"
 #include "node/replication/replication.h"
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
@@ -29,6 +30,19 @@ std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& s
     return std::tuple(-std::ssize(home.pattern), Bytes(home.pattern), Bytes(home.site));
   });
   return homes;
+}
+
+// The name of a key is also a pattern, but one that is no shorter can take precedence over it.
+static Result<> check_effect(config::ActiveSite settings, const std::string& name,
+                             const std::string& site) {
+  if (site.empty() || name.find_first_of("*?[\\") != std::string::npos) return {};
+  set_home(settings, name, site);
+  const std::vector<config::ActiveSite::Home> homes = homes_in_order(settings);
+  const auto home =
+      std::ranges::find_if(homes, [&](const auto& each) { return glob_match(each.pattern, name); });
+  if (home == homes.end() || home->site == site) return {};
+  return fail(fmt::format("The pattern {} takes precedence, so the home would remain {}.",
+                          home->pattern, home->site));
 }
 
 // ---- The role.
@@ -196,12 +210,18 @@ void ActiveSite::apply_wait(const dispatch::SiteWait& wait) {
 // replicates a move.
 Result<> ActiveSite::move_home(const std::string& pattern, const std::string& site) {
   if (leads_ && !context_->may_write()) return fail(Errc::custom, "TRYAGAIN Writes are paused.");
+  TRY_DO(check_effect(node_.settings().replication.active, pattern, site));
   data().alone([&] {
     if (!leads_) return set_home(node_.config().edit().replication.active, pattern, site);
     active::HomeMoves moves = data().site().home_moves();
     active::HomeMoves::Move& move = moves.by_pattern[pattern];
     move = {std::max(move.time + 1, data().site().time_at(data().now())), site};
     data().site().write_home_moves(moves, data());
+    if (node_.keyspace().has_slots()) return;  // the sites of a cluster exchange no messages
+    // Moves travel beside the journal. This message is in it, so that the move counts as unsent.
+    active::Block out(data());
+    out.add(0, resp::encode_command({"PUBLISH", "__active__:+home", pattern + " " + site}), 0);
+    out.commit();
   });
   apply_homes();
   ++context_->version;

@@ -1,6 +1,7 @@
 #include "node/active/site_feeds.h"
 
 #include "protocols/active/document_edit.h"
+#include "search/schema/catalog.h"
 
 namespace banyan::node {
 
@@ -12,6 +13,19 @@ constexpr Duration kOverlapMax = 2s;
 constexpr std::size_t kAnswerBytes = 64 * 1024, kAnswerBytesMax = 1024 * 1024,
                       kSectionsLookedAt = 512;
 constexpr const char* kFollowAnew = "TRYAGAIN The slots or the role of this node have changed";
+
+// A site that was rolled back after these writes would pass over them, and never ask for them
+// again.
+static bool has_definitions_beyond(unsigned protocol, const active::Section& section) {
+  if (protocol >= active::kProtocolOfNewerTypes) return false;
+  for (const active::Write& write : active::Writes(section)) {
+    if (write.words.size() < 2 || !equals_ignoring_case(write.words[0], "FT._MERGE")) continue;
+    const Result<search::Catalog> change = search::Catalog::decode(write.words[1]);
+    if (protocol < active::kProtocolOfDocuments || (change && change->needs_whole_engine()))
+      return true;
+  }
+  return false;
+}
 
 SiteFeeds::~SiteFeeds() { context_.node.env().main_loop().cancel(timer_); }
 
@@ -122,6 +136,8 @@ bool SiteFeeds::send(Feed& feed) {
     if (feed.protocol < active::kProtocolOfNewerTypes)
       if (const std::optional<values::Type> type = find_newer_type(section))
         return refuse("ERR " + context_.refuse_documents(feed.site, describe(*type).plural));
+    if (has_definitions_beyond(feed.protocol, section))
+      return refuse("ERR " + context_.refuse_documents(feed.site, "definitions for search"));
     using enum active::Section::Parkings;
     const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);

@@ -30,7 +30,7 @@ constexpr Rule kKeyCommands[] = {
     {"function|delete function|flush function|load function|restore"},
     {"ft._merge ft._purge ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.drop"},
     {"ft.dictadd ft.dictdel ft.dropindex ft.synupdate"},
-    {"ft.add ft.del ft.safeadd", write_whole},
+    {"ft.add ft.del ft.safeadd"},                  // are logged as DEL and HSET
     {"swapdb", write_at_home},                     // has no key, and is therefore refused
     {"cluster folded himport publish spublish"}};  // must not count as writes without a rule
 
