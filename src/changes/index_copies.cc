@@ -52,9 +52,12 @@ void IndexCopies::add(const Command& command, bool is_in_snapshot, RedisBatch& b
       if (before == nullptr || !before->target) send({"FT.DROPINDEX", name});
     }
     if (entry.definition == nullptr) continue;
-    defined_[{command.database, name}] = entry.definition;
+    // The target sees none of the source's queries, so it must not drop an idle index by itself.
+    const auto copy = std::make_shared<search::Definition>(*entry.definition);
+    copy->idle_seconds_max = 0;
+    defined_[{command.database, name}] = copy;
     send({"FT.ALIASDEL", name});
-    send(creation_of(name, *entry.definition, is_in_snapshot));
+    send(creation_of(name, *copy, is_in_snapshot));
     if (!is_in_snapshot && entry.alterations == nullptr) continue;
     for (const search::Field& field : entry.definition->fields) {
       search::Words words = field.words();

@@ -271,7 +271,7 @@ def daily_rule(node, aggregator: str, minutes: int) -> None:
 
 
 def test_deleting_the_newest_sample_spares_a_closed_bucket_with_expired_ones(nodes: Nodes):
-    node = nodes.banyan()
+    node = nodes.banyan(enable_debug_command="yes")
     daily_rule(node, "count", 1430)
     node.call("TS.ADD", "raw", 1440, 999)
     assert node.call("TS.DEL", "raw", 1440, 1440) == 1

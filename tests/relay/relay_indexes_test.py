@@ -132,3 +132,12 @@ def test_definitions_do_not_come_back_through_a_relay_in_the_other_direction(nod
         pass_marks(2)
         assert left.info("commandstats")["cmdstat_ft.create"].startswith("calls=1,")
         assert right.info("commandstats")["cmdstat_ft.create"].startswith("calls=1,")
+
+
+def test_only_the_source_drops_a_temporary_index(nodes: Nodes):
+    source, target = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    source.call("FT.CREATE", "t", "TEMPORARY", 1000, "SCHEMA", "a", "TAG")
+    with Relay(nodes, url(source), url(target)) as relay:
+        wait_passed(relay, source, target)
+    assert target.call("FT._LIST") == [b"t"] and b"TEMPORARY" in source.call("FT._CATALOG")
+    assert b"TEMPORARY" not in target.call("FT._CATALOG")

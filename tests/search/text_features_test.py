@@ -150,6 +150,42 @@ def test_an_idle_temporary_index_takes_its_keys_with_it(nodes: Nodes):
         b"long:1"], "the first index and its key are gone", 30)
 
 
+def test_a_temporary_index_from_a_script_does_not_spread_in_a_ring(nodes: Nodes):
+    ring = [nodes.banyan() for _ in range(2)]
+    proxy = start_proxy(nodes, *map(url_of, ring), "--ring", "rendezvous")
+    proxy.call("EVAL", "return redis.call('FT.CREATE', 't', 'TEMPORARY', 99, 'SCHEMA', 'a', 'TAG')",
+               0)
+    assert "TEMPORARY" in proxy.error_of("FT.SEARCH", "t", "*")
+    assert sorted(node.call("FT._LIST") for node in ring) == [[], [b"t"]]
+    proxy.call("FT.DROPINDEX", "t")
+    assert proxy.call("FT._LIST") == []
+
+
+def test_a_restore_into_a_cluster_makes_a_temporary_index_permanent(nodes: Nodes):
+    source, destination = nodes.banyan(), Destination(nodes)
+    source.call("FT.CREATE", "t", "TEMPORARY", 1000, "SCHEMA", "a", "TAG")
+    source.call("HSET", "doc", "a", "x")
+    destination.succeed("create", url(source))
+    primaries, _ = make_cluster(nodes, 3, 0, **PATIENT)
+    destination.succeed("restore", "--into", f"redis+cluster://{primaries[0].address}")
+    assert primaries[1].call("FT.SEARCH", "t", "*", "NOCONTENT") == [1, b"doc"]
+
+
+def test_a_partial_update_keeps_what_another_site_has_written(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+    ams.call("FT.CREATE", "i", "SCHEMA", "t", "TEXT")
+    ams.call("FT.ADD", "i", "doc", 1, "FIELDS", "t", "old", "gone", "x")
+    sites.wait_equal()
+    sites.cut()
+    ams.call("HSET", "doc", "t", "new")
+    ams.call("HDEL", "doc", "gone")
+    fra.call("FT.ADD", "i", "doc", 1, "REPLACE", "PARTIAL", "FIELDS", "z", 3)
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("HMGET", "doc", "t", "gone", "z") == [b"new", None, b"3"]
+
+
 def test_the_new_commands_open_no_way_around_older_rules(nodes: Nodes):
     node = nodes.banyan()
     temporary = ("FT.CREATE", "t", "TEMPORARY", 9, "SCHEMA", "a", "TAG")

@@ -20,9 +20,12 @@ struct Geos {
   void (*free_reader)(void*, void* reader);
   void (*free_geometry)(void*, void* geometry);
   void* (*transform)(void*, const void* geometry, int (*move)(double* x, double* y, void*), void*);
+  const void* (*prepare)(void*, const void* geometry);
+  void (*free_prepared)(void*, const void* prepared);
   // These return 1 for true, and 2 after an error.
   char (*is_valid)(void*, const void* geometry);
-  std::array<char (*)(void*, const void*, const void*), 4> relate;
+  char (*contains)(void*, const void* prepared, const void* geometry);
+  char (*intersects)(void*, const void* prepared, const void* geometry);
 };
 
 const std::optional<Geos>& loaded_geos() {
@@ -36,10 +39,10 @@ const std::optional<Geos>& loaded_geos() {
         library.find("GEOSWKTReader_destroy", its.free_reader) &&
         library.find("GEOSGeom_destroy", its.free_geometry) &&
         library.find("GEOSGeom_transformXY", its.transform) &&
-        library.find("GEOSisValid", its.is_valid) && library.find("GEOSWithin", its.relate[0]) &&
-        library.find("GEOSContains", its.relate[1]) &&
-        library.find("GEOSIntersects", its.relate[2]) &&
-        library.find("GEOSDisjoint", its.relate[3]);
+        library.find("GEOSisValid", its.is_valid) && library.find("GEOSPrepare", its.prepare) &&
+        library.find("GEOSPreparedGeom_destroy", its.free_prepared) &&
+        library.find("GEOSPreparedContains", its.contains) &&
+        library.find("GEOSPreparedIntersects", its.intersects);
     return is_whole ? std::optional(its) : std::nullopt;
   }();
   return geos;
@@ -89,7 +92,7 @@ Shape::Geometry Shape::own(void* geometry) const {
           [context = context_](void* its) { loaded_geos()->free_geometry(context.get(), its); }};
 }
 
-Result<Shape> Shape::parse(Bytes text, bool is_spherical) {
+Result<Shape> Shape::parse(Bytes text, bool is_spherical, bool was_accepted) {
   TRY_DO(check_library());
   const Geos& geos = *loaded_geos();
   const std::string kind = upper(trim(text.substr(0, std::min(text.find('('), 64UZ))));
@@ -115,6 +118,7 @@ Result<Shape> Shape::parse(Bytes text, bool is_spherical) {
   for (const Vector& corner : shape.corners_) shape.centre_ = sum_of(shape.centre_, corner);
   shape.centre_ = unit_of(shape.centre_);
   if (!is_on_globe || shape.nearness_to(shape.centre_) < kNearnessMin) shape.centre_ = {};
+  if (was_accepted) return shape;
   const Geometry checked =
       shape.centre_ == Vector() ? shape.geometry_ : shape.projected_around(shape.centre_);
   if (checked == nullptr || geos.is_valid(context, checked.get()) != 1)
@@ -155,10 +159,17 @@ Box Shape::box() const {
 }
 
 bool Shape::relates(Relation relation, const Shape& other) const {
+  // A prepared test stops at the first crossing, whereas a plain one computes them all.
   const auto holds = [&](const Geometry& a, const Geometry& b) {
-    return a != nullptr && b != nullptr &&
-           loaded_geos()->relate[std::to_underlying(relation)](context_.get(), a.get(), b.get()) ==
-               1;
+    if (a == nullptr || b == nullptr) return false;
+    const Geos& geos = *loaded_geos();
+    const bool is_within = relation == Relation::within;
+    const void* const prepared = geos.prepare(context_.get(), (is_within ? b : a).get());
+    if (prepared == nullptr) return false;
+    const auto test = is_within || relation == Relation::contains ? geos.contains : geos.intersects;
+    const char result = test(context_.get(), prepared, (is_within ? a : b).get());
+    geos.free_prepared(context_.get(), prepared);
+    return result == (relation == Relation::disjoint ? 0 : 1);
   };
   if (centre_ != Vector() && other.centre_ != Vector())
     for (const Vector& direction :

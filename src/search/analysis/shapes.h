@@ -34,8 +34,9 @@ inline constexpr Bytes kRelationNames[] = {"WITHIN", "CONTAINS", "INTERSECTS", "
 class Shape {
  public:
   static Result<> check_library();
-  // Reads a valid POINT or POLYGON in the notation WKT.
-  static Result<Shape> parse(Bytes text, bool is_spherical);
+  // Reads a valid POINT or POLYGON in the notation WKT. Validating a polygon costs more than
+  // reading it, so that is left out if the text `was_accepted` before.
+  static Result<Shape> parse(Bytes text, bool is_spherical, bool was_accepted = false);
 
   Box box() const;
   // Returns whether this shape is within the other, contains it, and so on.

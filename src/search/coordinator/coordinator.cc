@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
 #include "resp/index_writes.h"
 #include "search/requests/parse_request.h"
@@ -23,6 +24,17 @@ bool may_pass(Bytes error) {
   constexpr Bytes kCodes[] = {"LOADING",    "BUSY",     "CLUSTERDOWN", "TRYAGAIN",
                               "MASTERDOWN", "READONLY", "REDIRECT",    "NOREPLICAS"};
   return std::ranges::count(kCodes, error.substr(0, error.find(' '))) > 0;
+}
+
+Result<> refuse_temporary(const Catalog& catalog, const Catalog& change) {
+  for (const auto& [name, entry] : catalog.entries())
+    if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0 &&
+        change.find(name) == nullptr)
+      return fail(fmt::format(
+          "TEMPORARY is not supported with several shards, because none of them sees all uses of "
+          "the index {}",
+          name));
+  return {};
 }
 
 }  // namespace
@@ -102,7 +114,7 @@ std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
   for (const Layout::Shard& shard : layout_.shards) names.push_back(shard.name);
   if (phase_ > Phase::comparing && names != compared_) phase_ = Phase::comparing;
   if (phase_ == Phase::comparing) {
-    of_shards_.assign(names.size(), {});
+    encoded_.assign(names.size(), {});
     compared_ = std::move(names);
   }
   std::vector<Ask> asks;
@@ -166,10 +178,7 @@ void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) 
 
 Result<> Coordinator::take(std::size_t shard, const resp::Value& reply) {
   if (phase_ > Phase::comparing) return {};
-  if (phase_ == Phase::comparing) {
-    TRY(of_shards_[shard], Catalog::decode(reply.text));
-    return {};
-  }
+  if (phase_ == Phase::comparing) return encoded_[shard] = reply.text, Result<>();
   TRY(Part part, Part::decode(reply.text));
   if (layout_.slot_count != 0) {
     if (part.slots.none() || (part.slots & ~missing_).any()) return {};
@@ -220,18 +229,45 @@ Result<Coordinator::Next> Coordinator::retry(Instant now, Bytes what) {
                                         what, obstacle_.empty() ? "" : "; ", obstacle_));
 }
 
+// Shards that agree have nothing to send to each other. Of their lists of words, which can be long,
+// only the items that concern the command are then read.
+Result<> Coordinator::decode_catalogs() {
+  const std::vector<std::string> encoded = std::exchange(encoded_, {});
+  have_differed_ |= std::ranges::count(encoded, encoded[0]) != std::ssize(encoded);
+  of_shards_.assign(encoded.size(), {});
+  unread_items_ = 0;
+  if (have_differed_) {
+    for (std::size_t i = 0; i < encoded.size(); ++i) {
+      TRY(of_shards_[i], Catalog::decode(encoded[i]));
+      catalog_.merge(of_shards_[i]);
+    }
+    return {};
+  }
+  const std::string command = upper(words_[0]);
+  const bool of_synonyms = command.starts_with("FT.SYN") || command.starts_with("FT.DROP");
+  const bool of_dictionary = command.starts_with("FT.DICT"), dumps = command == "FT.DICTDUMP";
+  const std::set<Bytes> named(words_.begin(), words_.end());
+  const auto is_wanted = [&](bool is_synonym, Bytes list, Bytes word) {
+    const bool wants = is_synonym
+                           ? of_synonyms
+                           : of_dictionary && list == words_[1] && (dumps || named.contains(word));
+    unread_items_ += wants ? 0 : 1;
+    return wants;
+  };
+  TRY(const Catalog common, Catalog::decode(encoded[0], is_wanted));
+  std::ranges::fill(of_shards_, common);
+  catalog_.merge(common);
+  return {};
+}
+
 // The keys of an index are deleted while all shards have its definition, and only then is it
 // dropped. A command that fails in between can therefore be repeated.
 Result<Coordinator::Next> Coordinator::end_comparing() {
-  for (const Catalog& theirs : of_shards_) catalog_.merge(theirs);
+  if (phase_ == Phase::comparing) TRY_DO(decode_catalogs());
   if (command_ == Command::change && !change_) {
-    TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_));
+    TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_, unread_items_));
     TRY_DO(check_change(settings_.permit, catalog_, change));
-    for (const auto& [name, entry] : change.entries.entries())
-      if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0)
-        return fail(
-            "TEMPORARY is not supported with several shards, because none of them sees all uses of "
-            "the index");
+    TRY_DO(refuse_temporary(change.entries, {}));
     // Only later versions accept the argument with which the catalogs are read again.
     if (change.entries.needs_whole_engine() && !std::exchange(needs_whole_engine_, true))
       return Next::round;
@@ -240,7 +276,12 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
   }
   phase_ = change_ && !change_->purged && !base_.empty() ? Phase::deciding : Phase::merging;
   if (change_ && base_.empty()) catalog_.merge(change_->entries);
-  if (command_ != Command::list) return Next::round;
+  if (command_ != Command::list) {
+    // A script on one server of a ring can have created such an index, which must not spread.
+    if (of_shards_.size() > 1)
+      TRY_DO(refuse_temporary(catalog_, change_ ? change_->entries : Catalog()));
+    return Next::round;
+  }
   TRY_DO(check_listing(settings_.permit, catalog_, views_of(words_)));
   return Next::answer;
 }

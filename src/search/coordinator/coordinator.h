@@ -94,6 +94,7 @@ class Coordinator {
   std::size_t arbiter() const;
   Result<> take(std::size_t shard, const resp::Value& reply);
   Result<Next> end_gathering(Instant now);
+  Result<> decode_catalogs();
   Result<Next> end_comparing();
   Result<Next> combine();
   Result<bool> run_pipeline();
@@ -122,9 +123,11 @@ class Coordinator {
   Catalog catalog_;                    // merged from all shards
   std::vector<Catalog> of_shards_;     // by position in the layout
   std::vector<std::string> compared_;  // the names of these shards
+  std::vector<std::string> encoded_;   // their catalogs, until they are decoded
+  std::size_t unread_items_ = 0;       // of the lists of words, which the command does not concern
   std::optional<Change> change_;
   std::string base_;  // the encoded catalog on which it was planned, until the arbiter accepts it
-  bool may_have_changed_ = false, needs_whole_engine_ = false;
+  bool may_have_changed_ = false, needs_whole_engine_ = false, have_differed_ = false;
 
   Request request_;
   std::optional<Pipeline> pipeline_;

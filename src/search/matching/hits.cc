@@ -58,7 +58,7 @@ Result<bool> Hits::advance(Watch* changes, std::int64_t& work) {
   if (built_.root == nullptr || !changed.empty()) built_ = plan_.build();
   // These two scorers may have to read each key.
   if (wants_scores_ && (request_.scorer == Scorer::tfidf || request_.scorer == Scorer::hamming))
-    built_.step = 64;
+    built_.step = std::min<DocId>(built_.step, 64);
   revisit(changed);
   while (true) {
     const DocId first = built_.root->skip(next_);
@@ -68,7 +68,11 @@ Result<bool> Hits::advance(Watch* changes, std::int64_t& work) {
     const DocId begin = std::max(next_, first - first % 64);
     next_ = std::min(begin + built_.step, base + kWindowSize);
     Window candidates = index_.documents().live_in(base / kWindowSize);
-    candidates.keep_between(begin - base, next_ - base);
+    candidates.keep_between((begin - base) / 64 * 64, (next_ - base + 63) / 64 * 64);
+    if (begin % 64 != 0 || next_ % 64 != 0)
+      candidates.for_each([&](DocId offset) {
+        if (base + offset < begin || base + offset >= next_) candidates.remove(offset);
+      });
     visit(base, candidates, work);
   }
 }

@@ -204,7 +204,7 @@ class TestedShapes final : public Matcher {
     const Value text = index_.source(*query_.field)
                            .load({}, *indexes_.entry_of(index_.documents().at(doc).key()), 0);
     work -= 3000 + 20 * (std::ssize(text.text) + std::ssize(query_.text));
-    const Result<Shape> shape = Shape::parse(text.text, is_spherical_);
+    const Result<Shape> shape = Shape::parse(text.text, is_spherical_, true);
     return shape && shape->relates(query_.relation, shape_);
   }
 

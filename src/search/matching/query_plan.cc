@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kListedDocumentsMax = 16384;
 constexpr std::size_t kWalkedDocumentsMax = 1024;  // for one vector range
 constexpr std::size_t kWorkOfReadingKey = 3000;    // and of analysing its texts or its shape
+constexpr DocId kShapesAtOnce = 8;                 // a polygon can take milliseconds
 
 // Returns the beginning that all words of a pattern share.
 Bytes fixed_beginning(const Query& pattern) {
@@ -24,6 +25,10 @@ bool concerns_numbers(const Query& query) {
   return query.kind == Query::Kind::range || query.kind == Query::Kind::radius ||
          query.kind == Query::Kind::vector_range || query.kind == Query::Kind::shape ||
          std::ranges::any_of(query.children, concerns_numbers);
+}
+
+bool has_shape(const Query& query) {
+  return query.kind == Query::Kind::shape || std::ranges::any_of(query.children, has_shape);
 }
 
 }  // namespace
@@ -94,6 +99,7 @@ QueryPlan::Built QueryPlan::build() {
   while (built.step > 64 &&
          std::cmp_greater(records_of_window / (kWindowSize / built.step), kWorkOfSlice))
     built.step /= 2;
+  if (has_shape(query_)) built.step = kShapesAtOnce;
   return built;
 }
 

@@ -72,33 +72,36 @@ std::string packed(std::initializer_list<Bytes> words) {
 constexpr Bytes kDeletedWordMark{"\0word", 5};
 
 // Returns false if the entry is not one of the lists.
-bool read_item(Bytes name, const Catalog::Entry& entry, WordLists& lists) {
-  if (entry.packed_words.empty() && name.starts_with(kDeletedWordMark)) {
+bool read_item(Bytes name, std::uint64_t version, Bytes packed_words,
+               const Catalog::ItemFilter& is_wanted, WordLists& lists) {
+  if (packed_words.empty() && name.starts_with(kDeletedWordMark)) {
     Unpacker parts(name.substr(kDeletedWordMark.size()));
     const Bytes dictionary = parts.text(), word = parts.text();
-    if (parts.is_good())
-      lists.put({false, std::string(dictionary), std::string(word)}, {entry.version, false});
+    if (parts.is_good() && (!is_wanted || is_wanted(false, dictionary, word)))
+      lists.put({false, std::string(dictionary), std::string(word)}, {version, false});
     return parts.is_good();
   }
-  Unpacker in(entry.packed_words);
+  Unpacker in(packed_words);
   const Bytes kind = in.text(), word = in.text(), group = in.text();
   const bool is_synonym = kind == "SYNONYM";
   if (!in.is_good() || (!is_synonym && kind != "WORD")) return kind == "DIGEST";
-  lists.put({is_synonym, std::string(name), std::string(word), std::string(group)},
-            {entry.version});
+  if (!is_wanted || is_wanted(is_synonym, name, word))
+    lists.put({is_synonym, std::string(name), std::string(word), std::string(group)}, {version});
   return true;
 }
 
 }  // namespace
 
-Result<Catalog> Catalog::decode(Bytes bytes) {
+Result<Catalog> Catalog::decode(Bytes bytes, const ItemFilter& is_wanted) {
   if (!bytes.starts_with(resp::kCatalogMark)) return fail("this is not a catalog of indexes");
   Catalog catalog;
   for (Unpacker in(bytes.substr(resp::kCatalogMark.size())); !in.is_at_end();) {
     const Bytes name = in.text();
-    Entry entry{.version = in.number(INT64_MAX), .packed_words = std::string(in.text())};
+    const std::uint64_t version = in.number(INT64_MAX);
+    const Bytes packed_words = in.text();
     if (!in.is_good()) return fail("the catalog of indexes is damaged");
-    if (read_item(name, entry, catalog.word_lists_)) continue;
+    if (read_item(name, version, packed_words, is_wanted, catalog.word_lists_)) continue;
+    Entry entry{.version = version, .packed_words = std::string(packed_words)};
     TRY_DO(read_entry_words(entry));
     if (const auto [first, is_new] = catalog.entries_.emplace(name, entry); !is_new)
       first->second.replaced = std::make_shared<const Entry>(std::move(entry));
@@ -193,6 +196,7 @@ void Catalog::merge(const Catalog& other) {
     word_lists_.erase_synonyms(name, entry.birth());
     entries_[name] = std::move(entry);
   }
+  word_lists_.forget_old_deletions();  // not those of this change, which may have to be passed on
   for (const auto& [item, state] : later.word_lists_.items()) word_lists_.put(item, state);
   if (has_drops && entries_.size() > kDroppedNamesMax) forget_old_drops();
 }

@@ -18,6 +18,7 @@
 // Threads       None; a value. Definitions are shared and never change.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 
@@ -51,7 +52,9 @@ class Catalog {
   using Entries = std::map<std::string, Entry, std::less<>>;
   using Named = Entries::value_type;
 
-  static Result<Catalog> decode(Bytes bytes);
+  // With a filter, only the items for which it returns true are read.
+  using ItemFilter = std::function<bool(bool is_synonym, Bytes list, Bytes word)>;
+  static Result<Catalog> decode(Bytes bytes, const ItemFilter& is_wanted = nullptr);
   std::string encode(bool with_replaced = false) const;
 
   const Entries& entries() const { return entries_; }

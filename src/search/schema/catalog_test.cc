@@ -193,6 +193,21 @@ TEST(CatalogTest, an_alias_that_has_lost_its_index_counts_as_deleted) {
   EXPECT_EQ(site.find_index("j"), nullptr);
 }
 
+TEST(CatalogTest, forgets_old_deletions_of_words) {
+  Catalog catalog;
+  change(catalog, {"FT.DICTADD", "d", "stays"}, 1);
+  for (UnixMs round = 0; round < 50; ++round) {
+    Words words{"FT.DICTADD", "d"};
+    for (int i = 0; i < 1000; ++i) words.push_back(std::to_string(round * 1000 + i));
+    change(catalog, words, 2 * round + 2);
+    words[0] = "FT.DICTDEL";
+    change(catalog, words, 2 * round + 3);
+  }
+  EXPECT_LE(catalog.word_lists().items().size(), 2 * kDeletedWordsKept + 1001);
+  EXPECT_TRUE(catalog.word_lists().has({false, "d", "stays"}));
+  EXPECT_NE(catalog.word_lists().find({false, "d", "41000"}), nullptr);
+}
+
 TEST(CatalogTest, the_commands_in_the_stream_of_redis_may_have_no_effect) {
   Catalogs catalogs;
   for (const Words& words :

@@ -22,6 +22,8 @@ class ChangePlanner {
     return std::move(change_);
   }
 
+  std::size_t unread_items = 0;
+
  private:
   Result<> dispatch() {
     if (command_ == "ft._merge") return merge();
@@ -144,7 +146,8 @@ class ChangePlanner {
   Result<> list_words(WordLists::Item item) {
     const bool adds = command_ != "ft.dictdel";
     if (adds && !is_replayed_ &&
-        catalog_.word_lists().items().size() + arguments_.rest().size() > kListedItemsMax)
+        catalog_.word_lists().items().size() + unread_items + arguments_.rest().size() >
+            kListedItemsMax)
       return fail(fmt::format("a database may have at most {} synonyms and words of dictionaries",
                               kListedItemsMax));
     std::int64_t count = 0;
@@ -167,8 +170,11 @@ class ChangePlanner {
 
 }  // namespace
 
-Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now) {
-  return ChangePlanner(catalog, words, now, false).plan();
+Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now,
+                           std::size_t unread_items) {
+  ChangePlanner planner(catalog, words, now, false);
+  planner.unread_items = unread_items;
+  return planner.plan();
 }
 
 // The time is left out of the versions, so that all who replay the command get the same entries.

@@ -20,7 +20,9 @@ struct Change {
 inline constexpr Bytes kChangedMeanwhile = "CONFLICT The definition has been changed meanwhile";
 
 // `words` are a command for which resp::index_command_of() has a name.
-Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now);
+// `unread_items` are those of the lists of words that a filter has kept out of the catalog.
+Result<Change> plan_change(const Catalog& catalog, std::span<const Bytes> words, UnixMs now,
+                           std::size_t unread_items = 0);
 // The same for a command in a file or a stream. One that has no effect here is not an error, and
 // the deletions of keys are commands of their own.
 Result<Catalog> plan_replayed_change(const Catalog& catalog, std::span<const Bytes> words);

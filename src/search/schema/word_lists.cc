@@ -1,5 +1,7 @@
 #include "search/schema/word_lists.h"
 
+#include <algorithm>
+
 #include "search/rows/value.h"
 
 namespace banyan::search {
@@ -39,7 +41,21 @@ void WordLists::count(const Item& synonym, bool adds) {
 }
 
 void WordLists::put(const Item& item, State state) {
-  if (items_.insert_or_assign(item, state).second && item.is_synonym) count(item, true);
+  const auto [place, is_new] = items_.try_emplace(item);
+  if (!place->second.is_present) --absent_count_;
+  if (!state.is_present) ++absent_count_;
+  place->second = state;
+  if (is_new && item.is_synonym) count(item, true);
+}
+
+void WordLists::forget_old_deletions() {
+  if (absent_count_ <= 2 * kDeletedWordsKept) return;
+  std::vector<Items::const_iterator> absent;
+  for (auto each = items_.begin(); each != items_.end(); ++each)
+    if (!each->second.is_present) absent.push_back(each);
+  std::ranges::stable_sort(absent, std::greater<>(), [](auto each) { return each->second; });
+  for (const auto each : std::span(absent).subspan(kDeletedWordsKept)) items_.erase(each);
+  absent_count_ = kDeletedWordsKept;
 }
 
 void WordLists::erase_synonyms(Bytes index, std::uint64_t up_to_version) {

@@ -4,7 +4,7 @@
 // How it works  Each word of a dictionary, and each pair of a word and its group of synonyms, is an
 //               *item* with a version of its own, and the higher version wins. Concurrent additions
 //               are thus united, and a change has only the words that it concerns. A word that was
-//               deleted stays as an absent item.
+//               deleted stays as an absent item, until many later ones have been deleted.
 // Threads       None; a value.
 #pragma once
 
@@ -17,6 +17,7 @@
 namespace banyan::search {
 
 inline constexpr std::size_t kListedItemsMax = 1'000'000;
+inline constexpr std::size_t kDeletedWordsKept = 10'000;
 
 class WordLists {
  public:
@@ -53,6 +54,8 @@ class WordLists {
 
   void put(const Item& item, State state);
   void erase_synonyms(Bytes index, std::uint64_t up_to_version);
+  // Keeps the latest kDeletedWordsKept absent items, once there are twice as many.
+  void forget_old_deletions();
 
   // Returns public commands that add the present items, and with `deletes` remove the absent ones.
   // With an index, they add only its synonyms.
@@ -62,6 +65,7 @@ class WordLists {
   void count(const Item& synonym, bool adds);
 
   Items items_;
+  std::size_t absent_count_ = 0;
   std::set<std::array<std::string, 3>> members_;  // the index, the group and the word
   std::map<std::string, std::uint64_t, std::less<>> digests_;
 };

@@ -18,6 +18,16 @@ search::Definition with_scan(search::Definition definition) {
   return definition;
 }
 
+search::Words creation_of(const std::string& name, const search::Definition& definition) {
+  search::Words words = with_scan(definition).words();
+  words.insert(words.begin(), {"FT.CREATE", name});
+  return words;
+}
+
+bool refuses_temporary(const Servers::Answer& answer) {
+  return answer.error().contains("TEMPORARY is not supported");
+}
+
 // Only a server of Banyan tells its definitions. For other targets the catalog is empty.
 Result<search::Catalog> read_catalog(Servers& servers, unsigned database) {
   TRY(const Servers::Answers answers, send_everywhere(servers, database, {"FT._CATALOG"}));
@@ -43,8 +53,7 @@ std::vector<search::Words> plan_commands(const TargetCheck::SavedIndexes& saved,
     if (saved.existing.contains(name))
       for (const char* const command : {"FT.ALIASDEL", "FT.DROPINDEX"})
         commands.push_back({command, name});
-    search::Words& words = commands.emplace_back(with_scan(*entry.definition).words());
-    words.insert(words.begin(), {"FT.CREATE", name});
+    commands.push_back(creation_of(name, *entry.definition));
     for (const auto& [alias, its] : theirs.entries())
       if (its.target == name && saved.catalog.find_index(alias) == nullptr)
         aliases.push_back({"FT.ALIASUPDATE", alias, name});
@@ -91,7 +100,7 @@ Result<bool> is_built(Servers& servers, unsigned database, const std::string& na
 // The public commands are used, because an entry of the catalog would lose against a later drop of
 // its index. In a cluster, one primary passes each command on, and the others find it done.
 Result<search::Words> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved,
-                                     bool replaces, const Judge& judge) {
+                                     bool replaces, const Judge& judge, Console& console) {
   TRY(const search::Catalog theirs, read_catalog(servers, saved.database));
   search::Words kept;
   for (const auto& [name, entry] : theirs.entries())
@@ -100,7 +109,15 @@ Result<search::Words> define_indexes(Servers& servers, const TargetCheck::SavedI
         ours->target != entry.target)
       kept.push_back(name);
   for (const search::Words& words : plan_commands(saved, theirs, replaces)) {
-    TRY(const Servers::Answers answers, send_everywhere(servers, saved.database, words));
+    TRY(Servers::Answers answers, send_everywhere(servers, saved.database, words));
+    if (words[0] == "FT.CREATE" && std::ranges::any_of(answers, refuses_temporary)) {
+      console.say(fmt::format(
+          "The target cannot have TEMPORARY indexes, so {} and its keys stay until you drop it.",
+          words[1]));
+      search::Definition lasting = *saved.catalog.find(words[1])->definition;
+      lasting.idle_seconds_max = 0;
+      TRY(answers, send_everywhere(servers, saved.database, creation_of(words[1], lasting)));
+    }
     const Bytes done = words[0] == "FT.DROPINDEX"  ? "Unknown index name"
                        : words[0] == "FT.ALIASDEL" ? "does not exist"
                                                    : "already exists";

@@ -13,7 +13,7 @@ namespace banyan::backup {
 using Judge = std::function<Result<bool>(Bytes, const Servers::Answer&)>;
 // Returns the aliases that the target keeps although they name another index.
 Result<search::Words> define_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved,
-                                     bool replaces, const Judge& judge);
+                                     bool replaces, const Judge& judge, Console& console);
 // Waits until the indexes have all keys of the target. One that does not fit is an error.
 Result<> await_indexes(Servers& servers, const TargetCheck::SavedIndexes& saved, Console& console);
 

@@ -88,10 +88,11 @@ Result<> LiveTarget::begin() {
   for (const TargetCheck::SavedIndexes& saved : check_.indexes()) {
     for (const std::string& name : saved.existing)
       if (!options_.replaces) outcome_.existing.add(kIndexSubject, name);
-    TRY(const search::Words kept, define_indexes(servers_, saved, options_.replaces,
-                                                 [this](Bytes name, const Servers::Answer& answer) {
-                                                   return judge(kIndexSubject, name, answer);
-                                                 }));
+    const Judge judge_index = [this](Bytes name, const Servers::Answer& answer) {
+      return judge(kIndexSubject, name, answer);
+    };
+    TRY(const search::Words kept,
+        define_indexes(servers_, saved, options_.replaces, judge_index, repository_.console));
     for (const std::string& alias : kept) outcome_.existing.add("the alias", alias);
   }
   return {};
