@@ -78,7 +78,10 @@ Result<> admit_on_primary(const Policy& policy, const CommandSpec& spec, Flag fl
   if (policy.site_wait.scope >= SiteWait::Scope::data && policy.standing == Standing::leads)
     TRY_DO(admit_while_site_waits(policy.site_wait, spec, flags));
   const bool writes = has(flags, Flag::write);
-  if (policy.save_failed && (writes || has(flags, Flag::needs_saves)))
+  // A value that the disk has damaged makes all snapshots fail, until its key is deleted.
+  const bool may_mend =
+      !policy.data_disk_error.empty() && (spec.name == "del" || spec.name == "unlink");
+  if (policy.save_failed && !may_mend && (writes || has(flags, Flag::needs_saves)))
     return fail(Errc::custom,
                 "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to "
                 "persist to disk. Commands that may modify the data set are disabled, because this "

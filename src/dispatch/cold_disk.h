@@ -29,6 +29,8 @@ class ColdDisk {
                      OnRead done) = 0;
   // Fails while the disk hangs.
   virtual Result<> admit_fetch() const = 0;
+  // Whether the memory is well above its limit, and values that come back could not leave again.
+  virtual bool is_overfull() const = 0;
   // The most bytes that are fetched at once for one command.
   virtual std::size_t fetch_bytes_max() const = 0;
   // Whether commands that need memory must wait until values have moved to the disk. When that

@@ -30,6 +30,14 @@ void Fetcher::add(ColdKeys& keys, const commands::Session& session, const Reques
     keys.add(*command.found.spec, command.words.get());
 }
 
+static bool may_write(const commands::Session& session, const commands::CommandSpec& spec) {
+  using commands::Flag;
+  const ClientState* const state = find_state(session);
+  const bool runs_queue = state != nullptr && has(spec.flags, Flag::runs_queue);
+  return !has(spec.flags, Flag::moves_keys) &&
+         has(runs_queue ? state->transaction.any : spec.flags, Flag::write | Flag::may_replicate);
+}
+
 Result<bool> Fetcher::fetch(commands::Session& session, const Request& request) {
   commands::FetchedValues* const fetched = session.fetched.get();
   const bool has_waited = fetched != nullptr && fetched->command == session.commands;
@@ -40,6 +48,10 @@ Result<bool> Fetcher::fetch(commands::Session& session, const Request& request) 
   if (keys.failure()) return std::unexpected(*keys.failure());
   if (!keys.has_reads()) return false;
   TRY_DO(shared_.cold_disk->admit_fetch());
+  // A write brings its values back, so it needs memory even if it only removes elements.
+  if (session.is_client() && may_write(session, *request.found.spec) &&
+      shared_.cold_disk->is_overfull())
+    return fail(Errc::oom);
   const unsigned rounds = has_waited ? fetched->rounds_left : kRoundsMax;
   if (rounds == 0) return false;
   start(session, request, keys, rounds);

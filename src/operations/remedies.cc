@@ -49,7 +49,7 @@ Remedy free_disk(const Scene& scene, const std::string& address) {
   const Platform& platform = scene.platform;
   if (const Bytes status = scene.node(address).facts.disk.status;
       status == "damaged" || status == "hanging")
-    return {status == "damaged" ? "Let a replica take over, or delete or overwrite the key that "
+    return {status == "damaged" ? "Let a replica take over, or delete the key that "
                                   "its log names. Then check its disk."
                                 : "Let a replica take over, and check its disk.",
             {platform.log(address)}};

@@ -42,6 +42,18 @@ def test_a_lost_value_is_an_error_until_its_key_is_replaced(nodes: Nodes):
     assert server.call("SAVE") == "OK"
 
 
+def test_a_lost_key_can_be_deleted_after_it_has_made_a_snapshot_fail(nodes: Nodes):
+    control_disks(nodes)
+    server = start(nodes, save="3600 1")
+    lose(server, "lost")
+    server.call("BGSAVE")
+    wait_until(lambda: server.info("persistence")["rdb_last_bgsave_status"] == "err" and
+               server.info("server")["serves_reads"] == "0", "the snapshot has failed")
+    assert server.error_of("SET", "other", 1).startswith("MISCONF")
+    assert server.call("DEL", "lost") == 1
+    assert server.call("SAVE") == "OK"
+
+
 def test_a_read_that_fails_for_a_while_loses_nothing(nodes: Nodes):
     control_disks(nodes)
     server = start(nodes)
@@ -81,6 +93,34 @@ def test_a_full_disk_makes_the_policy_apply_until_it_has_room(nodes: Nodes):
     wait_until(lambda: status(server) == "ok", "the disk is used again")
     fill(server, range(6000, 9000))
     check(server, [*stored, *range(6000, 9000)])
+
+
+def test_writes_that_only_shrink_values_stay_near_the_limit_on_a_full_disk(nodes: Nodes):
+    control_disks(nodes)
+    server, keys = start(nodes, maxmemory="8mb"), range(8000)
+    client = server.client(timeout_s=60)
+    in_pipelines(client, [("HSET", key, "small", 1, "large", value(key)) for key in keys])
+    fault(server, "failing-writes").touch()
+    replies = in_pipelines(client, [("HDEL", key, "small") for key in keys])
+    assert int(server.info("memory")["used_memory"]) < 13 * MB
+    refused = next(key for key in keys if str(replies[key]).startswith("OOM"))
+    assert client.pipeline([("HGET", refused, "small"), ("DEL", refused)]) == [b"1", 1]
+
+
+def test_deletions_return_room_to_a_full_disk(nodes: Nodes):
+    control_disks(nodes)
+    server = start(nodes, maxmemory="8mb")
+    fill(server, range(12_000))
+    fault(server, "failing-writes").touch()
+    client = server.client(timeout_s=60)
+    in_pipelines(client, [("SET", f"more{key}", value(key)) for key in range(2000)])
+    assert status(server) == "unwritable"
+    full = figure(server, "file_bytes")
+    in_pipelines(client, [("DEL", key) for key in range(12_000) if key % 4])
+    wait_until(lambda: figure(server, "file_bytes") < full - MB, "a file has been closed", 30)
+    fault(server, "failing-writes").unlink()
+    wait_until(lambda: figure(server, "file_bytes") < full / 2, "the others have too", 60)
+    check(server, range(0, 12_000, 4))
 
 
 def test_writers_wait_for_a_slow_disk_and_readers_do_not(nodes: Nodes):

@@ -96,7 +96,8 @@ def test_some_commands_need_no_disk(nodes: Nodes):
     assert server.client().pipeline([
         ("EXISTS", 0), ("TYPE", 0), ("EXPIRE", 0, 100), ("TTL", 0), ("PERSIST", 0), ("WATCH", 0),
         ("SET", 1, "x", "NX"), ("SET", 2, "x", "KEEPTTL"), ("MSET", 3, "x"), ("DEL", 4),
-        ("UNLINK", 5)]) == [1, "string", 1, 100, 1, "OK", None, "OK", "OK", 1, 1]
+        ("UNLINK", 5), ("TOUCH", 5, 6)
+    ]) == [1, "string", 1, 100, 1, "OK", None, "OK", "OK", 1, 1, 1]
     assert (figure(server, "read_bytes"), figure(server, "values")) == (0, 6)
 
 
@@ -287,6 +288,16 @@ def test_an_index_gets_its_values_back_and_keeps_them(nodes: Nodes):
     wait_until(lambda: client.pipeline([("FT.SEARCH", "index", "word", "LIMIT", 0, 0)]) == [[301]],
                "the index is complete again")
     assert figure(server, "blocking_reads") == 0
+
+
+def test_an_index_that_cannot_fit_evicts_no_key(nodes: Nodes):
+    server = start(nodes, maxmemory_policy="allkeys-lru")
+    in_pipelines(server.client(timeout_s=60),
+                 [("HSET", key, "tag", key % 50, "large", value(key)) for key in range(20_000)])
+    server.call("FT.CREATE", "i", "SCHEMA", "tag", "TAG")
+    wait_until(lambda: "does not fit" in server.log(), "the build fails", 30)
+    fill(server, range(20_000, 21_000))
+    assert server.call("DBSIZE") == 21_000
 
 
 def test_an_index_that_cannot_fit_does_not_keep_its_values_in_a_load(nodes: Nodes):

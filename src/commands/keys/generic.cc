@@ -45,7 +45,8 @@ Result<> exists(Call& call) {
 Result<> touch_keys(Call& call) {
   call.db.context().touch = true;  // TOUCH works also after CLIENT NO-TOUCH
   std::int64_t found = 0;
-  for (const store::Key& key : call.keys) found += call.db.find(key) != nullptr ? 1 : 0;
+  for (const store::Key& key : call.keys)
+    if (call.db.look(key) != nullptr && call.db.locate(key)) ++found;  // neither reads the disk
   call.reply.integer(found);
   return {};
 }
@@ -97,6 +98,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::ro)},
      .syntax = "key [key ...]",
      .tips = kSharded,
+     .reads_values = never,
      .run = touch_keys},
     {.name = "type",
      .summary = "Returns the type of the value at a key.",

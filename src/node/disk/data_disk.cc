@@ -5,6 +5,7 @@
 #include "base/amounts.h"
 #include "commands/cold_record.h"
 #include "node/clients/worker.h"
+#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -64,6 +65,8 @@ void DataDisk::tick() {
 
 bool DataDisk::work() {
   constexpr int kStepsMax = 32;
+  // The values that a failing build of an index holds are about to become movable again.
+  if (spiller_.finds_little() && node_.search().passing_bytes() != 0) spiller_.forget_findings();
   const bool spills_on = spiller_.on_turn();
   if (spiller_.holds_writers()) compaction_.consider(memory_limit_);
   if (!compaction_.is_running()) return spills_on;
@@ -84,6 +87,13 @@ void DataDisk::note_level() {
 
 Result<> DataDisk::admit_fetch() const {
   return health_.hangs() ? std::unexpected(DiskHealth::hang_error()) : Result<>();
+}
+
+// The margin lets a consumer empty one cold list after the other while producers are refused.
+bool DataDisk::is_overfull() const {
+  if (segments_->share() != 0 && !spiller_.is_failing()) return false;
+  const MemoryLevel level = spiller_.level();
+  return level.limit != 0 && level.used > level.limit / 10 * 11;
 }
 
 std::size_t DataDisk::fetch_bytes_max() const {

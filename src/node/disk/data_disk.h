@@ -36,6 +36,7 @@ class DataDisk final : public dispatch::ColdDisk {
   void fetch(unsigned worker, std::vector<store::ColdRead> reads, dispatch::Promotion promotion,
              OnRead done) override;
   Result<> admit_fetch() const override;
+  bool is_overfull() const override;
   std::size_t fetch_bytes_max() const override;
   bool holds_writers() const override { return spiller_.holds_writers(); }
   void before_commands() override;

@@ -78,7 +78,7 @@ std::vector<store::ColdRead> DiskHealth::review_damages() {
     } else if (damage_error_.empty()) {
       damage_error_ = fmt::format(
           "The value of the key {:?} in database {} cannot be read from the disk of 'dir': {}. "
-          "Let a replica take over, or delete or overwrite the key.",
+          "Let a replica take over, or delete the key.",
           damage.key.substr(0, 128), damage.database, damage.cause);
     }
   }

@@ -11,6 +11,7 @@ void Segments::set_limits(std::int64_t share, std::int64_t memory_limit) {
   buffer_bytes_ = std::clamp<std::int64_t>(std::min(memory_limit / 128, segment_bytes() / 4),
                                            32L * 1024, 1024L * 1024);
   buffers_max_ = std::clamp<std::int64_t>(memory_limit / 32, 4 * buffer_bytes_, 16L * 1024 * 1024);
+  buffers_in_trouble_max_ = buffers_max_ + memory_limit / 10;
 }
 
 // More segments would let compaction choose better, but each of them needs a file descriptor.
@@ -37,7 +38,8 @@ persist::OwnedEntry Segments::spill(const store::Entry& entry) {
 }
 
 persist::OwnedEntry Segments::rewrite(const store::Entry& stub, Bytes record) {
-  return has_trouble_ ? nullptr : append(stub, record);
+  if (has_trouble_ && totals_->buffer_bytes >= buffers_in_trouble_max_) return nullptr;
+  return append(stub, record);
 }
 
 persist::OwnedEntry Segments::append(const store::Entry& entry, Bytes record) {
@@ -92,6 +94,7 @@ bool Segments::write_next() {
   const std::lock_guard lock(mutex_);
   trouble_ = written ? "" : written.error().text();
   has_trouble_ = !written;
+  if (!written) has_had_trouble_ = true;
   return written.has_value();
 }
 
@@ -140,11 +143,12 @@ void Segments::release_unused() {
 }
 
 // A segment that is half dead costs no more to compact than it gains. Fuller ones are taken only
-// when spilling is about to run out of room, and none while much of the share is unused. While a
-// compacted segment is still open, its room has not come back, so no other one is chosen.
+// when spilling is about to run out of room, and none while much of the share is unused, unless the
+// volume has once been full. While a compacted segment is still open, its room has not come back,
+// so no other one is chosen.
 std::vector<std::uint32_t> Segments::choose_victims() const {
   const std::lock_guard lock(mutex_);
-  if (segments_.empty() || file_bytes_ < share_ / 2) return {};
+  if (segments_.empty() || (file_bytes_ < share_ / 2 && !has_had_trouble_)) return {};
   const double live_share_max = file_bytes_ < share_ / 8 * 7 ? 0.5 : 0.92;
   struct Candidate {
     double live_share;
@@ -163,6 +167,7 @@ std::vector<std::uint32_t> Segments::choose_victims() const {
   for (std::int64_t bytes = 0; const Candidate& candidate : candidates) {
     bytes += candidate.live_bytes;
     if (!victims.empty() && bytes > share_ / 25) break;
+    if (has_trouble_ && totals_->buffer_bytes + bytes > buffers_in_trouble_max_) break;
     victims.push_back(candidate.number);
   }
   std::ranges::sort(victims);

@@ -7,8 +7,9 @@
 //              needs. Compaction itself is never refused, because nothing else could get the
 //              segments below a share that has been lowered. Buffers are written in order.
 // Threads      Any. A thread of the Env writes, unless a caller helps with write_next().
-// Failure      After a failed write, trouble() says why, and nothing is appended until a write has
-//              succeeded.
+// Failure      After a failed write, trouble() says why, and nothing is spilled until a write has
+//              succeeded. Compaction then fills the buffers up to a tenth of the memory limit,
+//              because only that can return room to a full volume.
 #pragma once
 
 #include <optional>
@@ -42,7 +43,7 @@ class Segments : public std::enable_shared_from_this<Segments> {
   // Appends the record of a value for which commands::may_go_cold() holds, and returns its stub.
   // It returns null if there is no room.
   persist::OwnedEntry spill(const store::Entry& entry);
-  // Appends the record of a stub again, and returns the new stub, or null if writes fail.
+  // Appends the record of a stub again, and returns the new stub, or null if it has no room.
   persist::OwnedEntry rewrite(const store::Entry& stub, Bytes record);
 
   // Writes one buffer, and blocks. Returns false if there was none, or the write has failed.
@@ -69,7 +70,8 @@ class Segments : public std::enable_shared_from_this<Segments> {
   const std::shared_ptr<store::ColdTotals> totals_ = std::make_shared<store::ColdTotals>();
   std::atomic<std::int64_t> share_ = 0, file_bytes_ = 0;
   std::atomic<std::int64_t> buffer_bytes_ = 0, buffers_max_ = 0;  // of one buffer, and of all
-  std::atomic<bool> has_trouble_ = false, has_writer_ = false;
+  std::atomic<std::int64_t> buffers_in_trouble_max_ = 0;
+  std::atomic<bool> has_trouble_ = false, has_had_trouble_ = false, has_writer_ = false;
   std::mutex writing_;        // is held during a write
   mutable std::mutex mutex_;  // guards the following members
   std::vector<store::ColdPin> segments_;
