@@ -238,6 +238,21 @@ def test_a_rename_does_not_delete_a_write_that_came_in_between(nodes: Nodes):
         assert str(error).startswith("UNCERTAIN") and lists == [[b"old", b"new"], [b"old"]]
 
 
+def test_a_time_series_is_not_renamed_away_from_its_rules(nodes: Nodes):
+    proxy, *_ = two_shards(nodes)
+    proxy.call("TS.ADD", A, 1, 1)
+    assert "time series" in proxy.error_of("RENAME", A, B)
+    assert proxy.call("COPY", A, B) == 1 and proxy.call("EXISTS", A) == 1
+
+
+def test_a_login_without_the_right_to_read_the_slots_is_refused_for_good(nodes: Nodes):
+    proxy, *servers = two_shards(nodes)
+    for server in servers:
+        server.call("ACL", "SETUSER", "app", "on", ">word", "~*", "+@read", "+@connection")
+    refusal, pong = proxy.client().pipeline([("AUTH", "app", "word"), ("PING",)])
+    assert str(refusal).startswith("NOPERM") and "cluster|slots" in str(refusal) and pong == "PONG"
+
+
 def test_a_rename_follows_a_slot_that_moves_key_by_key(nodes: Nodes):
     proxy, first, second = two_shards(nodes)
     second.call("CLUSTER", "SETSLOT", slot_of(A), "IMPORTING", my_id(first))

@@ -33,6 +33,15 @@ def test_identical_reads_are_sent_once(nodes: Nodes):
     assert len({member for member, in drawn}) > 1
 
 
+def test_a_large_reply_is_not_copied_for_all_clients_at_once(nodes: Nodes):
+    server, value = nodes.banyan(), b"x" * 500_000
+    proxy = start_proxy(nodes, url_of(server))
+    server.call("SET", "large", value)
+    clients = [proxy.client() for _ in range(20)]
+    assert at_once(proxy, [(each, [("GET", "large")]) for each in clients]) == [[value]] * 20
+    assert reads(server) == 20
+
+
 def test_reads_of_other_users_and_databases_or_after_a_write_are_not_merged(nodes: Nodes):
     server = nodes.banyan()
     proxy = start_proxy(nodes, url_of(server))

@@ -25,6 +25,7 @@ std::string error_of_server(const Error& error) {
   for (const Bytes verb : {"HELLO: ", "AUTH: ", "SELECT: ", "CLIENT: "})
     if (const std::size_t at = text.find(verb); at != Bytes::npos)
       return text.substr(at + verb.size());
+  if (const std::size_t at = text.find(": NOPERM "); at != Bytes::npos) return text.substr(at + 2);
   return demand_for_login(error);
 }
 

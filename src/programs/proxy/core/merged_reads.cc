@@ -9,11 +9,21 @@ namespace {
 
 class SharedReply final : public client::Answer {
  public:
-  explicit SharedReply(std::vector<PendingReply*> replies) : replies_(std::move(replies)) {}
+  SharedReply(client::Router& router, client::Command command, std::vector<PendingReply*> replies)
+      : router_(router), command_(std::move(command)), replies_(std::move(replies)) {}
 
+  // The copies of a large reply would all exist before any is sent, and their clients would be
+  // disconnected for it. The others then ask by themselves, so that the server paces the replies.
   void on_reply(Bytes reply) override {
+    constexpr std::size_t kLargeBytes = 16UZ * 1024, kCopiedBytesMax = 4UZ * 1024 * 1024;
     const std::unique_ptr<SharedReply> self(this);
-    for (PendingReply* const each : replies_) each->on_reply(reply);
+    const bool is_large =
+        reply.size() > kLargeBytes && reply.size() * replies_.size() > kCopiedBytesMax;
+    for (PendingReply* const each : replies_)
+      if (is_large && each != replies_.back() && each->is_awaited())
+        router_.start(command_, *each);
+      else
+        each->on_reply(reply);
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<SharedReply> self(this);
@@ -21,7 +31,9 @@ class SharedReply final : public client::Answer {
   }
 
  private:
-  const std::vector<PendingReply*> replies_;
+  client::Router& router_;
+  const client::Command command_;
+  const std::vector<PendingReply*> replies_;  // that of the first client is the last
 };
 
 }  // namespace
@@ -59,7 +71,7 @@ void MergedReads::start_all() {
     client::Answer* answer = read.first;
     if (!read.others.empty()) {
       read.others.push_back(read.first);
-      answer = new SharedReply(std::exchange(read.others, {}));
+      answer = new SharedReply(*read.router, read.command, std::exchange(read.others, {}));
     }
     std::string buffer = read.router->take_buffer();
     read.router->start(std::exchange(read.command, {.bytes = std::move(buffer)}), *answer);

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "client/refusal.h"
+#include "data/persist/value_module.h"
 #include "programs/proxy/core/reply_text.h"
 #include "programs/proxy/splitting/split_call.h"
 #include "resp/request_writer.h"
@@ -104,6 +105,8 @@ class SplitRename final : public SplitCall {
   void restore(Bytes expiry, Bytes value) {
     const Bytes time = expiry.starts_with(":-") ? "0" : expiry.substr(1, expiry.size() - 3);
     const Bytes payload = after_header(value.substr(0, value.size() - 2));
+    if (!is_copy() && persist::opaque_type_of_dump(payload) == values::Type::time_series)
+      return reply(refuse_to_split("a time series would be separated from the keys of its rules"));
     std::vector<Bytes> words = {"RESTORE", target_, time, payload, "ABSTTL"};
     if (replaces_) words.emplace_back("REPLACE");
     client::Command command = make(words);
