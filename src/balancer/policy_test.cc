@@ -308,6 +308,22 @@ TEST(BalancerPolicy, moves_nothing_to_shards_without_room) {
   EXPECT_TRUE(cluster.policy->stuck()->why.contains("80 % of its memory"));
 }
 
+TEST(BalancerRelief, counts_the_memory_of_indexes_for_the_slots_that_have_keys) {
+  std::vector<Load> slots(kClusterSlots);
+  for (std::size_t slot = 0; slot < 8; ++slot) slots[slot].all = {0.1, 0, kMegabyte};
+  std::vector<Shard> shards(2);
+  shards[0].slots = {{0, 8191}};
+  shards[1].slots = {{8192, 16383}};
+  shards[0].load.all = {0.8, 0, 80 * kMegabyte};  // the index takes nine times as much as its keys
+  shards[1].load.all = {0, 0, 55 * kMegabyte};
+  for (Shard& each : shards) each.capacity.all = {1, 125e6, 100 * kMegabyte};
+  const Relief relief = plan_relief(
+      {shards, slots, Measure::processor, {true, false}, std::vector<bool>(kClusterSlots), {}});
+  ASSERT_EQ(relief.moves.size(), 1U);
+  EXPECT_EQ(operations::count_slots(relief.moves[0].slots), 2);
+  EXPECT_TRUE(relief.lacks_room);
+}
+
 TEST(BalancerPolicy, isolates_and_names_a_slot_that_is_too_heavy) {
   Cluster cluster(3);
   cluster.slots[7][Measure::processor] = 0.9;

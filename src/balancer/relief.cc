@@ -54,7 +54,7 @@ class Planner {
     Load load = {};
     std::vector<int> movable = {};
     int count = 0;
-    double bytes_beside_slot = 0;  // the memory that no slot explains is spread over all
+    double bytes_per_byte = 1;  // what no slot explains, such as indexes, goes with the keys
     double arriving_bytes = 0, large_load = 0;
     bool is_source = false;
   };
@@ -66,7 +66,7 @@ class Planner {
   double load_of(std::size_t shard) const { return shards_[shard].load[request_.measure]; }
   double mean() const { return mean_[request_.measure]; }
   double bytes_of(int slot, std::size_t owner) const {
-    return load_of_slot(slot)[Measure::memory] + shards_[owner].bytes_beside_slot;
+    return std::max(load_of_slot(slot)[Measure::memory], 1.0) * shards_[owner].bytes_per_byte;
   }
 
   double large_part(int slot) const {
@@ -90,9 +90,9 @@ class Planner {
         if (!heaviest_ || cost_of(slot) > cost_of(heaviest_->slot)) heaviest_ = {slot, shard, 0};
       }
     for (const Measure each : kMeasures) mean_[each] += stock.load[each];
-    const double unexplained =
-        request_.shards[shard].load[Measure::memory] - stock.load[Measure::memory];
-    stock.bytes_beside_slot = std::max(unexplained, 1.0) / stock.count;
+    stock.bytes_per_byte = std::max(request_.shards[shard].load[Measure::memory] /
+                                        (stock.load[Measure::memory] + stock.count + 1),
+                                    1.0);
   }
 
   std::optional<std::size_t> next_source() const {

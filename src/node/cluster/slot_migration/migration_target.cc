@@ -60,11 +60,11 @@ Result<bool> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration
   const SlotSet others = slots();
   SlotSet taken;
   bool is_left = false;
-  std::string full;
+  std::vector<Slot> full;
   migration.slots.for_each([&](Slot slot) {
     if (!source->slots.has(slot) || others.has(slot)) taken.add(slot);
     if (!member_.has_keys(slot)) return;
-    member_.is_leftover(slot) ? void(is_left = true) : void(full = std::to_string(slot));
+    member_.is_leftover(slot) ? void(is_left = true) : full.push_back(slot);
   });
   if (!taken.empty())
     return fail(Errc::custom,
@@ -72,10 +72,13 @@ Result<bool> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration
   // A failover may have left keys here, from such a move or from one by SETSLOT: then this is their
   // only copy.
   if (!full.empty())
-    return fail(
-        fmt::format("Slot {} has keys on the target, left by an interrupted migration. If they are "
-                    "not needed, delete them there with CLUSTER FLUSHSLOT {}",
-                    full, full));
+    return fail(fmt::format(
+        "Slot {0} has keys on the target, left by an interrupted migration. If they are "
+        "not needed, delete them there with CLUSTER FLUSHSLOT {0}{1}",
+        full.back(),
+        full.size() == 1 ? ""
+                         : fmt::format(", and likewise in {} more slots from {} on",
+                                       full.size() - 1, full.front())));
   if (is_left) return fail(Errc::custom, "TRYAGAIN The slots are still being emptied");
   migration.state = MigrationState::copying;
   const bool is_for_banyan = has_only_banyan();
