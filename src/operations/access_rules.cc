@@ -37,16 +37,19 @@ void judge_times(const Platform* platform, const std::string& address, Bytes tit
   if (first == left.end() || first->second >= kWarningS) return;
   const std::string file =
       first->first == "server" ? "tls-cert-file" : fmt::format("tls-{}-cert-file", first->first);
+  Remedy remedy = renew(platform);
+  if (first->first == "ca")
+    remedy.advice += " If that CA has been replaced, remove it from the file instead.";
   if (first->second == 0)
     return to.push_back(expired(
         address, title,
         fmt::format("It is in its {}. Open connections go on, but no new one can use it.", file),
-        renew(platform)));
+        remedy));
   to.push_back({Level::warn, Code::certificate_expiring, address,
                 fmt::format("A certificate of {} expires within 30 days.", title),
                 fmt::format("The one in its {} has less than {} left.", file,
                             counted(first->second / kDayS + 1, "day")),
-                renew(platform)});
+                remedy});
 }
 
 bool refuses_password(const Node& node) {

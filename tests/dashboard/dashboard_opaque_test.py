@@ -47,6 +47,13 @@ def check_value(server: Node, page: Dashboard, size: int | None, changes: list[s
     assert server.call("DBSIZE") == 0
 
 
+def test_a_value_that_cannot_be_shown_is_not_exported_as_empty(nodes: Nodes):
+    server = nodes.banyan()
+    run(server, VECTORS)
+    status, body = start(nodes, server).fetch("/api/export/key", body={"key": "k"})
+    assert status == 409 and b"vectorset" in body, body
+
+
 def test_any_change_of_a_small_value_prevents_its_deletion(nodes: Nodes):
     server = nodes.banyan()
     page = start(nodes, server)

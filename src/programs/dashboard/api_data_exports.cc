@@ -63,6 +63,9 @@ Result<> append_page(std::string& table, const Page& page) {
   constexpr const char* kTooLong = "a value is too long to be exported here";
   if (page.type == "none") return fail("there is no such key");
   if (page.needs_confirmation) return fail(kTooLong);
+  const bool may_be_empty = page.type == "string" || page.type == "stream";
+  if (table.empty() && page.elements.empty() && page.next.empty() && !may_be_empty)
+    return fail(fmt::format("this value of the type {} has no elements to export", page.type));
   if (table.empty()) table = page.type == "stream" ? "id,field,value\r\n" : "name,value\r\n";
   for (const Element& element : page.elements) {
     const std::string name = csv_cell(element.name);
