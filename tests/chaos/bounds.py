@@ -55,14 +55,13 @@ class Bounds:
         self.before: dict[Member, Counts] = {}
         self.cached: list[int] = []  # the keys of the first primary, at each look of a round
         self.with_disk_errors: set[Member] = set()
-        self.has_old_source = False  # of a full synchronisation in this round
 
     def own_members(self) -> list[Member]:
         return [each for each in self.deployment.members() if each.is_banyan and each.pid]
 
     def begin_round(self) -> None:
         self.before = {member: counts_of(member) for member in self.own_members()}
-        self.cached, self.has_old_source = [], False
+        self.cached = []
 
     def look(self, story: Story) -> None:
         for member in self.own_members():
@@ -81,10 +80,6 @@ class Bounds:
                 pass  # it has ended meanwhile
 
     def look_inside(self, member: Member, story: Story) -> None:
-        if self.deployment.programs.is_previous(member.program):
-            before, now = self.before.get(member), counts_of(member)
-            earlier = before.full_syncs if before and before.starts == now.starts else 0
-            self.has_old_source |= now.full_syncs > earlier
         if not self.deployment.plan.has("no-memory-limit") and \
                 "memory_full_holders" in (memory := member.info("memory")):
             self.journal.note(f"{member} has reached its {memory['memory_full_limit']}: "
@@ -133,8 +128,6 @@ class Bounds:
         has_synced = any(counts_of(member).full_syncs not in (0, before.full_syncs)
                          for member, before in self.before.items() if member.pid)
         when = f"in a round with{'' if has_synced else 'out'} a full synchronisation"
-        if self.has_old_source:
-            when = "in a round with a full synchronisation from the earlier version"
         if refused and not has_merged:
             self.journal.find("bounds/refused-below-limit", f"{len(refused)} writes got OOM "
                               f"although the data stayed below maxmemory, {when}")

@@ -181,9 +181,7 @@ class ScriptWriter(Writer):
         except ReplyError as error:
             if "NOSCRIPT" not in str(error):
                 raise
-            # A proxy of an earlier version neither keeps all scripts nor hands them over.
-            is_judged = not self.deployment.plan.has("from-previous-banyan")
-            if proxy and self.taught_proxy == proxy.starts and is_judged:
+            if proxy and self.taught_proxy == proxy.starts:
                 self.journal.find("recovery/script", f"the {self.name} got \"{error}\" from a "
                                                      "proxy through which it had sent the script")
             if isinstance(error, Partial):

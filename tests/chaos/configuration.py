@@ -133,8 +133,6 @@ def url(deployment: Deployment, members: list[Member], kind: str = "", path: str
 def group_url(deployment: Deployment, site: Site, group: Group) -> str:
     if site.sentinels:
         return url(deployment, site.sentinels, "+sentinel", f"/{group.name}")
-    if deployment.is_sharded and deployment.plan.has("from-previous-banyan"):
-        return url(deployment, group.servers)  # as docs/changelog.md asks
     return url(deployment, group.servers[:1])
 
 
@@ -174,9 +172,8 @@ def dashboard(deployment: Deployment, site: Site, member: Member) -> list[str]:
     password_file.write_text(ADMIN_PASSWORD + "\n")
     words = ["--listen", f"0.0.0.0:{member.port}", "--password-file", str(password_file),
              *tls_options(deployment)]
-    if deployment.webhook:
-        words += ["--alert-webhook", deployment.webhook.url]
-    if deployment.webhook and site.proxy:
+    words += ["--alert-webhook", deployment.webhook.url]
+    if site.proxy:
         words += ["--proxies", f"{site.proxy.host.name}:{site.proxy.port}"]
     if deployment.plan.has("balanced"):
         words += ["--balance", "load", "--balance-after", "4s", "--balance-busy", "35"]
@@ -195,7 +192,7 @@ def relay(deployment: Deployment, site: Site, group: Group) -> list[str]:
     words = [group_url(deployment, site, group), *tls_options(deployment)]
     if deployment.is_cluster and not deployment.has_relay_per_group:
         words[0] = site_url(deployment, site)
-    elif deployment.is_cluster and not deployment.plan.has("from-previous-banyan"):
+    elif deployment.is_cluster:
         words[0] = url(deployment, group.servers)
     elif deployment.is_sharded and not deployment.has_relay_per_group:
         words = [site_url(deployment, site), *words[1:], "--slots", str(deployment.slots.count)]

@@ -19,8 +19,8 @@ LARGE_VALUE = random.Random(0).randbytes(8000).hex()  # snapshots cannot compres
 LARGE_ELEMENTS = 500
 HEAVY_VECTORS = 2400
 DELETED_MEMBERS = 3000
-EARLIER = "with-previous-banyan from-previous-banyan"
-WITHOUT_JSON = f"{setups.OTHER_PRODUCTS} {EARLIER}"
+WITHOUT_JSON = setups.OTHER_PRODUCTS
+WITHOUT_NEW_TYPES = f"{setups.OTHER_PRODUCTS} {setups.PREVIOUS}"
 SMALL_DOCUMENT = '{"count":0,"list":[],"members":{}}'
 # A server keeps both of these containers in pieces. The driver of the library takes no spaces.
 LARGE_DOCUMENT = json.dumps({"count": 0, "list": [None] * 300, "members": dict.fromkeys(range(70))},
@@ -151,10 +151,10 @@ TYPES = [
     Data("sorted-sets", write=lambda key, mark: ("ZINCRBY", key, 1, mark),
          read=lambda call, key, _: summed(call("ZRANGE", key, 0, -1, "WITHSCORES"))),
     Data("streams", write=lambda key, mark: ("XADD", key, "*", "mark", mark), read=read_stream),
-    Data("idempotent-streams", excludes=f"with-redis-7 with-valkey {EARLIER}", read=read_stream,
+    Data("idempotent-streams", excludes="with-redis-7 with-valkey", read=read_stream,
          write=lambda key, mark: ("XADD", key, "ACKED", "IDMP", "chaos", mark, "*", "mark", mark),
          weight=0.5),
-    Data("bounded-counters", excludes=f"with-redis-7 with-valkey {EARLIER}", read=read_counter,
+    Data("bounded-counters", excludes="with-redis-7 with-valkey", read=read_counter,
          write=lambda key, _: ("INCREX", key, "UBOUND", 10**9, "PX", LONG_LIFETIME_MS, "ENX"),
          mark=lambda _: "increment", weight=0.5),
     Data("expiring-fields", excludes="with-redis-7", read=read_hash, weight=0.5,
@@ -169,12 +169,12 @@ TYPES = [
     Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
          write=add_to_document),
     Data("vector-sets", excludes=WITHOUT_JSON, write=add_vector, read=read_vectors),
-    Data("time-series", excludes=WITHOUT_JSON, write=add_sample, read=read_series),
-    Data("compactions", excludes=WITHOUT_JSON, stock=stock_compaction, write=add_sample,
+    Data("time-series", excludes=WITHOUT_NEW_TYPES, write=add_sample, read=read_series),
+    Data("compactions", excludes=WITHOUT_NEW_TYPES, stock=stock_compaction, write=add_sample,
          read=lambda call, key, marks: read_series(call, f"{key}:sums", marks)),
-    Data("arrays", excludes=WITHOUT_JSON, write=lambda key, mark: ("ARINSERT", key, mark),
+    Data("arrays", excludes=WITHOUT_NEW_TYPES, write=lambda key, mark: ("ARINSERT", key, mark),
          read=lambda call, key, _: counted([text for _, text in call("ARSCAN", key, 0, 10**9)])),
-    Data("t-digests", excludes=f"{WITHOUT_JSON} relay-onto-old-keys", weight=0.5,
+    Data("t-digests", excludes=f"{WITHOUT_NEW_TYPES} relay-onto-old-keys", weight=0.5,
          stock=lambda key: [("TDIGEST.CREATE", key)], mark=lambda _: "increment",
          write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations,
          loss_error="T-Digest: key does not exist"),

@@ -87,8 +87,7 @@ class Deployment:
         self.network = Network(folder)
         self.certificates = self.make_certificates() if plan.has("tls") else None
         self.tls = self.certificates.context(None) if self.certificates else None
-        # The dashboard of the previous version sends no alerts.
-        self.webhook = None if plan.has("from-previous-banyan") else Webhook(address_of(1)).start()
+        self.webhook = Webhook(address_of(1)).start()
         self.node_password = "node-secret"
         self.maxmemory = 0  # it is chosen once the data are there
         faults = {row for events in plan.rounds for event in events for row in event.rows}
@@ -140,8 +139,7 @@ class Deployment:
 
     @property
     def has_relay_per_group(self) -> bool:
-        """The earlier version follows only one primary."""
-        return self.plan.has("relay-per-shard", "from-previous-banyan")
+        return self.plan.has("relay-per-shard")
 
     def first_program(self, name: str) -> Path:
         """The program of this name with which a member begins."""
@@ -225,8 +223,7 @@ class Deployment:
         if self.plan.has(*setups.PROXIES.split()):
             site.proxy = self.new_member(f"{site.name}-proxy", Kind.proxy,
                                          self.first_program("banyan-proxy"))
-        # The dashboard of the previous version cannot use TLS.
-        if is_first and not (self.certificates and self.plan.has("from-previous-banyan")):
+        if is_first:
             site.dashboard = self.new_member("dashboard", Kind.dashboard,
                                              self.first_program("banyan-dashboard"))
         if is_first and self.plan.has("backups"):

@@ -91,7 +91,7 @@ class Honesty:
         self.streaks = Counter[tuple[Member, str]]()
         self.unserved_since: dict[Group, float] = {}
         self.proxy_seen = time.monotonic()
-        self.alerts = deployment.webhook and self.site.dashboard and \
+        self.alerts = self.site.dashboard and \
             Alerts(deployment.webhook, self.site.dashboard, self.journal)
 
     def advice(self, member: Member) -> set[str]:
@@ -120,9 +120,8 @@ class Honesty:
         has_stock = not self.workload.has_lost_stock and \
             not self.deployment.plan.has("no-persistence")
         before = probe(member, group, has_stock)
-        is_ours = self.deployment.programs.is_under_test(member.program)
         try:
-            status = web.health(member)[0] if is_ours else 0
+            status = web.health(member)[0] if member.is_banyan else 0
         except OSError:
             status = 0
         is_steady = before is not None and (before[1] == SERVES and status == 200 or

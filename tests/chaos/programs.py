@@ -17,9 +17,6 @@ class Programs:
     def is_previous(self, program: Path) -> bool:
         return program.parent == self.previous
 
-    def is_under_test(self, program: Path) -> bool:
-        return program.parent == self.folder
-
     def own(self, name: str) -> Path:
         return self.folder / name
 

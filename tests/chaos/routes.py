@@ -263,12 +263,11 @@ ROUTES = Table("route", [
     Path("proxy", route=ThroughProxy, weight=1.5),
     Path("proxy-with-replica-reads", route=ThroughProxy, excludes="servers", weight=0.7),
     Path("pinned-proxy", route=ThroughProxy, needs=(setups.CLUSTERS, "one-site", "no-relay"),
-         excludes=f"from-previous-banyan functions replica-reads {setups.HEAVY_KEYS}", weight=0.5),
-    Path("repeating-proxy", route=ThroughProxy, excludes="from-previous-banyan", weight=0.5),
+         excludes=f"functions replica-reads {setups.HEAVY_KEYS}", weight=0.5),
+    Path("repeating-proxy", route=ThroughProxy, weight=0.5),
     # A transaction goes to the home of the key that it watches, which here has none.
     Path("home-proxy", route=ThroughProxy, needs=(configuration.HOMED_PREFIX,),
-         excludes=f"{setups.CLUSTERS} with-previous-banyan from-previous-banyan "
-                  "watched-transactions"),
+         excludes=f"{setups.CLUSTERS} watched-transactions"),
     Path("library", route=ThroughLibrary, excludes=setups.SHARDED),
 ])
 

@@ -5,6 +5,7 @@ from .rows import Row, Table
 
 WITH_SENTINELS = "sentinel leases quorum sharded"
 CLUSTERS = "cluster quorum-cluster"
+PREVIOUS = "with-previous-banyan from-previous-banyan"
 SHARDED = "sharded sharded-without-sentinels"
 QUORUMS = "quorum quorum-cluster"
 SITES = "two-sites three-sites"
@@ -92,15 +93,13 @@ OPTIONS = [
         Option("full-cache", lines=("maxmemory-policy volatile-lru",),
                excludes="renewed-expiry bounded-counters"),
         # As near-maxmemory, with a derived limit above that one, and any waste begins a pass.
-        Option("defragmenting", excludes="with-previous-banyan from-previous-banyan", own_lines=(
+        Option("defragmenting", own_lines=(
             "maxmemory-auto yes", "active-defrag-ignore-bytes 1",
             "active-defrag-threshold-lower 0")),
         # The ballast fits into this budget only once, and leaves little room for data in transit.
-        Option("tight-budget", excludes="with-previous-banyan from-previous-banyan",
-               own_lines=("memory-budget 72mb",)),
+        Option("tight-budget", own_lines=("memory-budget 72mb",)),
         # Before each command, all values move to the disk.
-        Option("data-on-disk", needs=("one-site",),
-               excludes="with-previous-banyan from-previous-banyan",
+        Option("data-on-disk", needs=("one-site",), excludes=PREVIOUS,
                own_lines=("data-disk-size 64mb", "data-disk-eager yes")),
         # The dashboard balances, but only skew-memory makes a shard busy enough for it.
         Option("balanced", needs=(CLUSTERS, *ONE_SITE_OF_OURS),
@@ -111,23 +110,21 @@ OPTIONS = [
         Option("default-backlog", weight=2),
         Option("small-backlog", lines=("repl-backlog-size 16kb",),
                own_lines=("active-backlog-size 16kb",)),
-        Option("backlog-on-disk", excludes="with-previous-banyan from-previous-banyan",
-               lines=("repl-backlog-size 16kb",), own_lines=("repl-backlog-disk-size 64mb",)),
+        Option("backlog-on-disk", lines=("repl-backlog-size 16kb",),
+               own_lines=("repl-backlog-disk-size 64mb",)),
     ]),
     Table("compression", [
         Option("uncompressed", weight=3),
-        Option("compressed", excludes="with-previous-banyan from-previous-banyan",
-               own_lines=("repl-compression yes",)),
+        Option("compressed", own_lines=("repl-compression yes",)),
     ]),
     Table("journal", [
         Option("journal-on-disk", weight=2),
         Option("journal-in-memory", needs=(SITES, "small-backlog"),
-               excludes="with-previous-banyan from-previous-banyan",
                own_lines=("active-backlog-disk-size 0",)),
     ]),
     Table("transport", [
         Option("plain-text", weight=5),
-        Option("tls", excludes=SHARDED),  # the previous dashboard cannot use it
+        Option("tls"),
     ]),
     Table("users", [Option("no-passwords", weight=3), Option("acl-users")]),
     Table("addressing", [Option("addresses"), Option("host-names")]),
@@ -139,7 +136,7 @@ OPTIONS = [
         Option("no-relay", weight=3),
         Option("relay-to-server", weight=1.5),
         Option("relay-per-shard", needs=(CLUSTERS,), weight=0.5),  # all write to one server
-        Option("relay-onto-old-keys", excludes="from-previous-banyan", weight=0.7),  # no --flush
+        Option("relay-onto-old-keys", weight=0.7),  # no --flush
         Option("relay-to-file", excludes=HEAVY_KEYS, weight=0.7),  # each change sends the value
     ]),
     Table("backup", [Option("no-backups", weight=3), Option("backups")]),

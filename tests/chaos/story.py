@@ -72,8 +72,7 @@ def loses_everything(deployment: Deployment, story: Story, promise: Promise) -> 
     is_unguarded = not promise.has_failover or plan.has(*setups.OTHER_PRODUCTS.split()) or \
         promise.loss is Loss.unreplicated and len(story.blows) > 1
     returned = [each for blow in story.blows for each in forgetful.intersection(blow.primaries)]
-    return len(deployment.sites) == 1 and any(
-        is_unguarded or deployment.programs.is_previous(each.program) for each in returned)
+    return len(deployment.sites) == 1 and is_unguarded and bool(returned)
 
 
 def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[float, float] | None:

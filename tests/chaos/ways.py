@@ -163,8 +163,7 @@ class ReplicaReader(Client):
         self.route.call(duty, "SET", key, now)
         self.workload.times_written.setdefault(key, []).append((now, time.monotonic()))
         for replica in self.site.groups[0].servers:
-            if replica.is_up and self.deployment.programs.is_under_test(replica.program) and \
-                    not replica.leads():
+            if replica.is_up and replica.is_banyan and not replica.leads():
                 self.read(replica, key)
 
     def read(self, replica: Member, key: str) -> None:
@@ -262,7 +261,7 @@ WAYS = Table("way in", [
         clients=(ReplicaReader,), weight=0.7),
     Way("linearizable-reads", needs=("quorum", "one-site", "aof-always"), excludes="all-defaults",
         clients=(RegisterClient,) * 3),
-    Way("searches", needs=("commands", "banyan-only"), excludes="library pinned-proxy",
+    Way("searches", needs=("commands",), excludes=f"library pinned-proxy {setups.OTHER_PRODUCTS}",
         clients=(Searcher,)),
     Way("client-cache", needs=("commands", "banyan-only", "one-site", "no-relay",
                                "proxy repeating-proxy"), clients=(CachingClient,)),
