@@ -261,7 +261,7 @@ WAYS = Table("way in", [
         clients=(ReplicaReader,), weight=0.7),
     Way("linearizable-reads", needs=("quorum", "one-site", "aof-always"), excludes="all-defaults",
         clients=(RegisterClient,) * 3),
-    Way("searches", needs=("commands",), excludes=f"library pinned-proxy {setups.OTHER_PRODUCTS}",
+    Way("searches", needs=("commands", "banyan-only"), excludes="library pinned-proxy",
         clients=(Searcher,)),
     Way("client-cache", needs=("commands", "banyan-only", "one-site", "no-relay",
                                "proxy repeating-proxy"), clients=(CachingClient,)),
