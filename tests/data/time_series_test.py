@@ -280,6 +280,29 @@ def test_deleting_the_newest_sample_spares_a_closed_bucket_with_expired_ones(nod
     assert node.call("TS.RANGE", "days", "-", "+") == [[0, "715"], [1440, "1"]]
 
 
+def test_deleting_recent_samples_spares_the_bucket_whose_chunks_were_freed(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("TS.CREATE", "raw", "RETENTION", 200, "CHUNK_SIZE", 48)
+    node.call("TS.CREATE", "counts")
+    node.call("TS.CREATERULE", "raw", "counts", "AGGREGATION", "count", 100)
+    node.call("TS.MADD", *[word for time in range(350) if time != 199
+                           for word in ("raw", time, time / 7)])
+    node.call("TS.DEL", "raw", 200, "+")
+    node.call("TS.MADD", "raw", 199, 1, "raw", 250, 1, "raw", 300, 1)
+    assert node.call("TS.RANGE", "counts", "-", "+") == [[0, "100"], [100, "99"], [200, "1"]]
+
+
+def test_the_open_bucket_of_a_young_series_is_exact(nodes: Nodes):
+    node = nodes.banyan()
+    for aggregator, expected in (("first", "3"), ("max", "6"), ("twa", "4.5")):
+        node.call("FLUSHALL")
+        node.call("TS.CREATE", "raw", "RETENTION", 60, "DUPLICATE_POLICY", "LAST")
+        node.call("TS.CREATE", "days")
+        node.call("TS.CREATERULE", "raw", "days", "AGGREGATION", aggregator, 1440)
+        node.call("TS.MADD", "raw", 600, 999, "raw", 600, 6, "raw", 590, 3)
+        assert node.call("TS.GET", "days", "LATEST")[1] == expected, aggregator
+
+
 def test_a_deletion_that_finds_no_sample_spares_the_buckets(nodes: Nodes):
     node = nodes.banyan()
     node.call("TS.CREATE", "raw", "RETENTION", 10, "CHUNK_SIZE", 48)

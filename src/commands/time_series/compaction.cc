@@ -40,6 +40,25 @@ double result_so_far(const Series& source, const Rule& rule) {
   return (again.count == running.count ? again : running).result();
 }
 
+Timestamp first_time(const Series& series) { return series.samples().chunk(0).first.time; }
+
+// A deletion of the newest samples moves the horizon back, but the chunks that were freed stay so.
+// The destination then has earlier buckets than the source has samples. Both must have samples.
+bool has_freed_samples(const Series& source, const Series& destination, const Bucket& bucket) {
+  return first_time(destination) < bucket.start && bucket.start < first_time(source);
+}
+
+// Whether a late sample needs the others of its bucket, and nothing shows that some have expired.
+// The first chunk can also begin at the horizon by chance, so this is not asked for each sample.
+bool needs_whole_bucket(Accumulator gathered, const Series& source, Sample sample,
+                        std::optional<double> replaced) {
+  const Aggregator kind = gathered.aggregator;
+  if (kind == Aggregator::last || gathered.count == 0) return true;
+  if (kind == Aggregator::first || kind == Aggregator::twa)
+    return sample.time == first_time(source);
+  return first_time(source) >= source.horizon() && !gathered.try_correct(replaced, sample.value);
+}
+
 // Takes a late sample into what a rule has gathered from samples of which some have expired. An
 // extreme that is overwritten stays, because the next one is unknown.
 void correct(Accumulator& gathered, const Series& source, const Bucket& open, Sample sample,
@@ -165,7 +184,10 @@ void Compaction::after_append(Sample sample, Timestamp last_time) {
     Series* const destination = writable_destination(rule);
     if (destination == nullptr) continue;
     if (sample.time < rule.open->start) {  // a deletion has left the newest bucket closed
-      write_again(rule, *destination, rule.bucket_of(sample.time));
+      const Bucket closed = rule.bucket_of(sample.time);
+      if (!destination->samples().find(closed.start) ||
+          !has_freed_samples(source_, *destination, closed))
+        write_again(rule, *destination, closed);
       continue;
     }
     if (!rule.open->ends_after(last_time)) catch_up(rule, *destination, last_time, sample.time);
@@ -206,8 +228,8 @@ void Compaction::after_late_sample(Timestamp time, std::optional<double> replace
     } else if (bucket.start == open.start) {
       if (rule.open && !replaced && rule.gathered.ignores_order()) {
         rule.gathered.add(sample);
-      } else if (!rule.open || open.start >= source_.horizon() || rule.gathered.count == 0 ||
-                 rule.gathered.aggregator == Aggregator::last) {
+      } else if (!rule.open || open.start >= source_.horizon() ||
+                 needs_whole_bucket(rule.gathered, source_, sample, replaced)) {
         gather_again(rule, open);
       } else {
         correct(rule.gathered, source_, open, sample, replaced);
@@ -234,7 +256,11 @@ void Compaction::erase_for_rule(Rule& rule, Series& destination, TimeRange range
   rule.gathered = {rule.gathered.aggregator};
   if (source_.samples().empty()) return;
   const Bucket newest = rule.bucket_of(source_.samples().last().time);
-  if (newest.start < source_.horizon() && destination.samples().find(newest.start))
+  const std::int64_t retention = source_.options.retention;
+  const bool was_expiring = retention != 0 && newest.start < last_time - retention;
+  if (destination.samples().find(newest.start) &&
+      (newest.start < source_.horizon() ||
+       (was_expiring && has_freed_samples(source_, destination, newest))))
     rule.open = rule.bucket_of(newest.last_time() + 1);
   else if (erase(rule, destination, {newest.start, newest.start}))
     gather_again(rule, newest);
@@ -245,7 +271,8 @@ void Compaction::after_erase(TimeRange range, Timestamp last_time) {
   for (Rule& rule : rules()) {
     if (Series* const destination = writable_destination(rule))
       erase_for_rule(rule, *destination, range, last_time);
-    else if (rule.open && range.to >= rule.open->start && rule.open->ends_after(range.from))
+    else if (rule.open && range.to >= rule.open->start && rule.open->ends_after(range.from) &&
+             rule.open->start >= source_.horizon())
       gather_again(rule, Bucket(*rule.open));
   }
 }
