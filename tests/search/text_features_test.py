@@ -150,15 +150,26 @@ def test_an_idle_temporary_index_takes_its_keys_with_it(nodes: Nodes):
         b"long:1"], "the first index and its key are gone", 30)
 
 
-def test_a_temporary_index_from_a_script_does_not_spread_in_a_ring(nodes: Nodes):
-    ring = [nodes.banyan() for _ in range(2)]
+def test_a_temporary_index_stays_once_its_server_is_a_shard(nodes: Nodes):
+    *ring, alone = [nodes.banyan() for _ in range(3)]
     proxy = start_proxy(nodes, *map(url_of, ring), "--ring", "rendezvous")
-    proxy.call("EVAL", "return redis.call('FT.CREATE', 't', 'TEMPORARY', 99, 'SCHEMA', 'a', 'TAG')",
-               0)
-    assert "TEMPORARY" in proxy.error_of("FT.SEARCH", "t", "*")
-    assert sorted(node.call("FT._LIST") for node in ring) == [[], [b"t"]]
-    proxy.call("FT.DROPINDEX", "t")
-    assert proxy.call("FT._LIST") == []
+    ring[0].call("FT.CREATE", "t", "TEMPORARY", 3, "SCHEMA", "a", "TAG")
+    assert proxy.call("FT.SEARCH", "t", "*") == [0]
+    alone.call("FT.CREATE", "t", "TEMPORARY", 4, "SCHEMA", "a", "TAG")
+    wait_until(lambda: alone.call("FT._LIST") == [], "a later index has expired", 30)
+    assert [node.call("FT._LIST") for node in ring] == [[b"t"], [b"t"]]
+    assert "TEMPORARY" in ring[1].error_of("FT.CREATE", "u", "TEMPORARY", 3, "SCHEMA", "a", "TAG")
+
+
+def test_a_large_polygon_across_the_date_line_is_spherical(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("FT.CREATE", "i", "SCHEMA", "at", "GEOSHAPE")
+    for name, point in (("fiji", "180 0"), ("india", "80 20"), ("ghana", "0 5")):
+        node.call("HSET", name, "at", f"POINT({point})")
+    pacific = "POLYGON((120 -40,-120 -40,-120 40,120 40,120 -40))"
+    for relation, names in (("WITHIN", [b"fiji"]), ("DISJOINT", [b"ghana", b"india"])):
+        assert sorted(node.call("FT.SEARCH", "i", f"@at:[{relation} $p]", "NOCONTENT", "DIALECT", 3,
+                                "PARAMS", 2, "p", pacific)[1:]) == names
 
 
 def test_a_restore_into_a_cluster_makes_a_temporary_index_permanent(nodes: Nodes):
@@ -199,6 +210,16 @@ def test_the_new_commands_open_no_way_around_older_rules(nodes: Nodes):
                                              ("FT.CREATE", "i", "SCHEMA", "a", "TAG")])
         assert str(refused).startswith("NOPERM"), rules
         assert node.call("FT._LIST") == [b"i"] and node.call("FT.DROPINDEX", "i") == "OK", rules
+
+
+def test_a_part_of_a_query_needs_the_right_to_the_query(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("FT.CREATE", "i", "SCHEMA", "t", "TEXT")
+    node.call("HSET", "doc", "t", "hello secret")
+    part = ("FT._PART", b"\x01\x80\x80\x01\x00\x01\x01", "FT.SEARCH", "i", "hello")
+    assert b"secret" in node.call(*part)
+    node.call("ACL", "SETUSER", "default", "-ft.search")
+    assert b"NOPERM" in node.call(*part)
 
 
 def test_what_is_left_of_a_dictionary_is_in_the_form_of_earlier_releases(nodes: Nodes):

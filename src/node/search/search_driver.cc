@@ -89,7 +89,8 @@ void SearchDriver::review_newer_catalogs() {
 }
 
 bool SearchDriver::may_drop_idle_indexes() const {
-  return !node_.settings().cluster.enabled && node_.settings().replication.active.name.empty();
+  return !has_coordinator_ && !node_.settings().cluster.enabled &&
+         node_.settings().replication.active.name.empty();
 }
 
 // A replica leaves the dropping to its primary, and counts the time anew when it is promoted.

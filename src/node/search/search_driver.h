@@ -82,6 +82,9 @@ class SearchDriver {
   bool has_newer_catalogs() const { return has_newer_catalogs_.load(); }
   // A TEMPORARY index is dropped only where one server sees all of its use.
   bool may_drop_idle_indexes() const;
+  // A coordinator has treated this server as a shard, which nothing else reveals in a ring. Any
+  // thread.
+  void note_coordinator() { has_coordinator_.store(true, std::memory_order_relaxed); }
 
   // Returns true if an indexed key has changed since any worker last ended a turn.
   bool has_seen_writes() const { return has_work_.load(); }
@@ -110,7 +113,7 @@ class SearchDriver {
   Node& node_;
   const FindUsage find_usage_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
-  std::atomic<bool> wants_linking_ = false, has_newer_catalogs_ = false;
+  std::atomic<bool> wants_linking_ = false, has_newer_catalogs_ = false, has_coordinator_ = false;
   const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
   const search::Account account_;
   std::atomic<std::size_t> room_for_queries_ = SIZE_MAX;  // within the budget

@@ -4,6 +4,7 @@
 #include <functional>
 #include <numbers>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "search/analysis/shared_library.h"
@@ -115,7 +116,9 @@ Result<Shape> Shape::parse(Bytes text, bool is_spherical, bool was_accepted) {
   }));
   if (!is_finite || shape.corners_.empty())
     return fail("a coordinate of the shape is out of range");
-  for (const Vector& corner : shape.corners_) shape.centre_ = sum_of(shape.centre_, corner);
+  // The last corner of a polygon repeats the first one of its ring.
+  for (const Vector& corner : std::span(shape.corners_).subspan(shape.corners_.size() > 1 ? 1 : 0))
+    shape.centre_ = sum_of(shape.centre_, corner);
   shape.centre_ = unit_of(shape.centre_);
   if (!is_on_globe || shape.nearness_to(shape.centre_) < kNearnessMin) shape.centre_ = {};
   if (was_accepted) return shape;
@@ -171,11 +174,18 @@ bool Shape::relates(Relation relation, const Shape& other) const {
     geos.free_prepared(context_.get(), prepared);
     return result == (relation == Relation::disjoint ? 0 : 1);
   };
-  if (centre_ != Vector() && other.centre_ != Vector())
+  if (centre_ != Vector() && other.centre_ != Vector()) {
     for (const Vector& direction :
          {other.centre_, centre_, unit_of(sum_of(centre_, other.centre_))})
       if (std::min(nearness_to(direction), other.nearness_to(direction)) >= kNearnessMin)
         return holds(projected_around(direction), other.projected_around(direction));
+    // Neither lies in the cap around the other, and they cannot meet unless their caps do.
+    const auto angle = [](double cosine) { return std::acos(std::clamp(cosine, -1.0, 1.0)); };
+    if (relation == Relation::within || relation == Relation::contains ||
+        angle(dot(centre_, other.centre_)) >
+            angle(nearness_to(centre_)) + angle(other.nearness_to(other.centre_)))
+      return relation == Relation::disjoint;
+  }
   return holds(geometry_, other.geometry_);
 }
 

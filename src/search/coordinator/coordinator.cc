@@ -26,17 +26,6 @@ bool may_pass(Bytes error) {
   return std::ranges::count(kCodes, error.substr(0, error.find(' '))) > 0;
 }
 
-Result<> refuse_temporary(const Catalog& catalog, const Catalog& change) {
-  for (const auto& [name, entry] : catalog.entries())
-    if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0 &&
-        change.find(name) == nullptr)
-      return fail(fmt::format(
-          "TEMPORARY is not supported with several shards, because none of them sees all uses of "
-          "the index {}",
-          name));
-  return {};
-}
-
 }  // namespace
 
 Result<> check_change(const Permit& permit, const Catalog& catalog, const Change& change) {
@@ -267,7 +256,12 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
   if (command_ == Command::change && !change_) {
     TRY(Change change, plan_change(catalog_, views_of(words_), unix_now_, unread_items_));
     TRY_DO(check_change(settings_.permit, catalog_, change));
-    TRY_DO(refuse_temporary(change.entries, {}));
+    for (const auto& [name, entry] : change.entries.entries())
+      if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0 &&
+          entry.alterations == nullptr)
+        return fail(
+            "TEMPORARY is not supported with several shards, because none of them sees all uses of "
+            "the index");
     // Only later versions accept the argument with which the catalogs are read again.
     if (change.entries.needs_whole_engine() && !std::exchange(needs_whole_engine_, true))
       return Next::round;
@@ -276,12 +270,7 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
   }
   phase_ = change_ && !change_->purged && !base_.empty() ? Phase::deciding : Phase::merging;
   if (change_ && base_.empty()) catalog_.merge(change_->entries);
-  if (command_ != Command::list) {
-    // A script on one server of a ring can have created such an index, which must not spread.
-    if (of_shards_.size() > 1)
-      TRY_DO(refuse_temporary(catalog_, change_ ? change_->entries : Catalog()));
-    return Next::round;
-  }
+  if (command_ != Command::list) return Next::round;
   TRY_DO(check_listing(settings_.permit, catalog_, views_of(words_)));
   return Next::answer;
 }

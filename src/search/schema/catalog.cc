@@ -196,7 +196,10 @@ void Catalog::merge(const Catalog& other) {
     word_lists_.erase_synonyms(name, entry.birth());
     entries_[name] = std::move(entry);
   }
-  word_lists_.forget_old_deletions();  // not those of this change, which may have to be passed on
+  // Deletions are kept until later ones come, because other shards may still have to get them.
+  const auto is_deletion = [](const auto& each) { return !each.second.is_present; };
+  if (std::ranges::any_of(later.word_lists_.items(), is_deletion))
+    word_lists_.forget_old_deletions();
   for (const auto& [item, state] : later.word_lists_.items()) word_lists_.put(item, state);
   if (has_drops && entries_.size() > kDroppedNamesMax) forget_old_drops();
 }

@@ -8,9 +8,7 @@
 #include "topology/slot_map.h"
 
 namespace banyan::node {
-namespace {
 
-// Returns the version of the slot map of sharded groups that this server has stored, or 0.
 std::uint64_t stored_map_version(store::Keyspace& keyspace) {
   const store::Key key = keyspace.key(topology::SlotMap::kKey);
   const store::Table::Slot slot = keyspace.table(0, key).find(key.text, key.hash);
@@ -20,13 +18,12 @@ std::uint64_t stored_map_version(store::Keyspace& keyspace) {
   return version ? parse_unsigned(version->value).value_or(0) : 0;
 }
 
-}  // namespace
-
 search::Permit permit_of(const commands::Call& call) {
   if (!call.session.is_limited()) return [](const search::Definition&, bool) { return Result<>(); };
+  const bool is_part = call.spec.name == "ft._part";  // it needs the right to its inner command too
   return search::permit_for(std::static_pointer_cast<const users::User>(call.session.user),
-                            call.registry.look_up_in_stream(call.spec.name), call.words,
-                            call.db.number());
+                            call.registry.look_up_in_stream(is_part ? call.arg(2) : call.spec.name),
+                            call.words.subspan(is_part ? 2 : 0), call.db.number());
 }
 
 search::KeyPermit key_permit_of(const commands::Call& call) {

@@ -21,11 +21,14 @@ Result<> check_versions_of_sites(Node& node, const search::Catalog& entries) {
 }
 
 // Each shard or site would find the index idle by itself, and delete keys that others still use.
-Result<> check_features(Node& node, const search::Catalog& entries) {
+// An index that was TEMPORARY before its server became a shard is therefore kept for ever.
+Result<> check_features(commands::Call& call, const search::Catalog& entries) {
+  Node& node = node_of(call);
   for (const auto& [name, entry] : entries.entries())
-    if (entry.definition != nullptr && entry.definition->idle_seconds_max != 0 &&
-        !node.search().may_drop_idle_indexes())
-      return fail("TEMPORARY is not supported in a cluster or on an active site");
+    if (call.spec.name == "ft.create" && entry.definition != nullptr &&
+        entry.definition->idle_seconds_max != 0 &&
+        (!node.search().may_drop_idle_indexes() || stored_map_version(node.keyspace()) != 0))
+      return fail("TEMPORARY is not supported on a shard or on an active site");
   return entries.is_empty() ? Result<>() : check_versions_of_sites(node, entries);
 }
 
@@ -50,7 +53,7 @@ Result<search::Change> plan_for(commands::Call& call, const search::Catalog& cat
     return search::Change{std::move(entries)};
   }
   TRY(search::Change change, search::plan_change(catalog, call.words, call.now()));
-  TRY_DO(check_features(node_of(call), change.entries));
+  TRY_DO(check_features(call, change.entries));
   for (const auto& [name, entry] : change.entries.entries())
     if (entry.definition != nullptr) TRY_DO(search::check_libraries(*entry.definition));
   TRY_DO(check_right_to_expire(call, change.entries));
@@ -87,6 +90,7 @@ Result<> change_definitions(commands::Call& call) {
   const bool is_merge = call.spec.name == "ft._merge";
   if (!is_merge && needs_coordinator(call)) return coordinate(call);
   Node& node = node_of(call);
+  if (is_merge && call.session.is_client()) node.search().note_coordinator();
   TRY(const search::Change change, plan_for(call, node.search().catalog_of(call.db.number())));
   TRY_DO(check_paths(change.entries));
   if (change.purged)
@@ -105,6 +109,10 @@ Result<> change_definitions(commands::Call& call) {
 }
 
 void drop_idle_indexes(Node& node, const SearchDriver::IdleIndexes& idle) {
+  if (idle.empty()) return;
+  bool is_sharded = false;
+  node.main_worker().alone([&] { is_sharded = stored_map_version(node.keyspace()) != 0; });
+  if (is_sharded) return node.search().note_coordinator();
   for (const auto& [database, name] : idle)
     purge_unasked(node, database, name, dropping(node, database, name));
 }

@@ -41,6 +41,9 @@ Result<> coordinate(commands::Call& call);
 search::Permit permit_of(const commands::Call& call);
 search::KeyPermit key_permit_of(const commands::Call& call);
 std::string user_name_of(const commands::Call& call);
+// Returns the version of the slot map of sharded groups that this server has stored, or 0. The
+// caller holds all partitions, or reads them shared.
+std::uint64_t stored_map_version(store::Keyspace& keyspace);
 // In a cluster, a node answers alone only while it has all slots.
 search::Scope whole_scope(Node& node);
 // Narrows the scope to the slots for which this node has all keys at this moment. The caller holds

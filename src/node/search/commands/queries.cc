@@ -136,6 +136,7 @@ Result<> run_index_info(commands::Call& call) {
 
 Result<> run_query_part(commands::Call& call) {
   TRY(const search::Scope scope, search::Scope::decode(call.arg(1)));
+  node_of(call).search().note_coordinator();
   if (search::is_request(call.arg(2)))
     return call.run_in_slices(std::make_shared<LocalQuery>(call, call.words.subspan(2), scope));
   if (!call.is(2, "FT.INFO")) return fail(Errc::syntax);

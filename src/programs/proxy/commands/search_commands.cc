@@ -204,7 +204,11 @@ void run_search_command(const Call& call) {
   Client& client = call.client;
   const client::CommandFacts& facts = *call.request.facts;
   if (!client::has_right_arity(facts, call.words().size())) return call.reply_arity(facts.name);
-  if (!needs_coordinator(client)) {
+  // The server would check the inner command for the proxy's own user.
+  const bool hides_command = facts.name.ends_with("._part") && client.login().guard() != nullptr &&
+                             client.login().guard()->user() != nullptr &&
+                             !client.login().guard()->user()->rights().is_unlimited();
+  if (!needs_coordinator(client) && !hides_command) {
     PendingReply& pending = begin_server_call(client, call.request, call.request.raw.size());
     follow_write(client, pending, &facts);
     client.replies().hold_up_later_requests();
