@@ -148,7 +148,7 @@ def test_appends_to_a_large_document_do_not_repeat_it_at_every_tick(nodes: Nodes
             for client in (first, second):
                 client.read()
     copies, seconds = (logged() - before) / size, time.monotonic() - began
-    # A repair is logged once in its own site and twice in the other, and each pauses for 2 s.
-    assert 0.5 < copies < 3 * (seconds / 2 + 2), (copies, seconds)
+    # A repair is logged once in its own site and twice in the other, and each needs 2 s of calm.
+    assert 0.5 < copies < 3 * (seconds / 2 + 1), (copies, seconds)
     sites.wait_equal()
     assert sorted(agreed(sites.nodes)["list"]) == list(range(1, count + 1))

@@ -77,7 +77,8 @@ def test_a_move_counts_as_unsent_until_the_other_site_has_it(nodes: Nodes):
     sites = Sites(nodes, active_home=["lock:*", "fra"])
     ams, fra = sites.nodes
     sites.cut()
-    assert "takes precedence" in fra.error_of("ACTIVE", "HOME", "lock:7", "ams")
+    for shadowed in ("lock:7", "lock:?"):
+        assert "takes precedence" in fra.error_of("ACTIVE", "HOME", shadowed, "ams")
     fra.call("ACTIVE", "HOME", "lock:*", "ams")
 
     def is_sent() -> bool:

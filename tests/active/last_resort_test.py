@@ -6,6 +6,7 @@ from backup.ledger import url
 from lib.aof import wait_rewritten
 from lib.backup import Destination
 from lib.nodes import Node, Nodes
+from lib.proxy import start_proxy, url_of
 from lib.sites import Sites
 from lib.wait import wait_until
 from programs.check_test import damage_and_repair
@@ -69,7 +70,8 @@ def test_a_restore_over_the_network_does_not_overwrite_an_unreachable_site(nodes
     backups = back_up_and_lose(nodes, sites, ams)
     sites.cut()
     ams.start("--active-catch-up-timeout", "1")
-    assert "ACTIVE FORGET fra" in backups.fail("restore", "--into", url(ams))
+    for door in (ams, start_proxy(nodes, url_of(ams))):
+        assert "ACTIVE FORGET fra" in backups.fail("restore", "--into", url(door))
     assert ams.call("DBSIZE") == 0
     forget(ams, "fra")
     backups.succeed("restore", "--into", url(ams))

@@ -10,10 +10,6 @@ namespace banyan::node {
 
 constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
 constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
-// A repair repeats a whole value, and is due again at once while two sites keep changing it. A
-// pause in proportion to its size bounds what that costs, and the next repair covers all changes.
-constexpr std::int64_t kRepairBytesPerMs = 2000;
-constexpr Duration kRepairPauseMax = 5s;
 // Sections that stay in the journal this long indicate that a site is disconnected. The merge will
 // need their index, so it is built in advance.
 constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
@@ -32,15 +28,19 @@ std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& s
   return homes;
 }
 
-// The name of a key is also a pattern, but one that is no shorter can take precedence over it.
+// A pattern has no effect if an earlier one covers all its keys. That is so if the earlier one
+// matches its text, with nothing but stars for its wildcards.
 static Result<> check_effect(config::ActiveSite settings, const std::string& name,
                              const std::string& site) {
-  if (site.empty() || name.find_first_of("*?[\\") != std::string::npos) return {};
+  if (site.empty() || name.find_first_of("[\\") != std::string::npos) return {};
   set_home(settings, name, site);
   const std::vector<config::ActiveSite::Home> homes = homes_in_order(settings);
   const auto home =
       std::ranges::find_if(homes, [&](const auto& each) { return glob_match(each.pattern, name); });
   if (home == homes.end() || home->site == site) return {};
+  if (name.find_first_of("*?") != std::string::npos &&
+      home->pattern.find_first_of("?[\\") != std::string::npos)
+    return {};
   return fail(fmt::format("The pattern {} takes precedence, so the home would remain {}.",
                           home->pattern, home->site));
 }
@@ -358,9 +358,11 @@ void ActiveSite::tick() {
   follow_clocks();
   advance_kept();
   uses_->tick();
-  is_maintaining_ =
-      is_maintaining_ || context_->now() >= repairs_due_ || !data().site().has_repairs() ||
-      data().site().journal().section_bytes() > journal_limit().bytes + SiteData::kSpareBytes;
+  // Pending repairs hold up the trimming, so they do not wait if the journal is too long.
+  const active::Site& site = data().site();
+  is_maintaining_ = is_maintaining_ || !site.has_repairs() ||
+                    repair_pace_.admits(site.repair_demands(), context_->now()) ||
+                    site.journal().section_bytes() > journal_limit().bytes + SiteData::kSpareBytes;
   // A migration that ended in a crash or a failover can leave state for slots that this node does
   // not own. That state is removed here.
   const active::Slots others = data().site().has().without(slots_.owned).without(slots_.importing);
@@ -452,9 +454,7 @@ bool ActiveSite::maintain() {
   data().alone([&] {
     const std::int64_t before = node_.log().next().bytes();
     const bool has_repairs = site.write_repairs(data(), kRepairBytesAtOnce);
-    const Duration pause = 1ms * ((node_.log().next().bytes() - before) / kRepairBytesPerMs);
-    const Instant now = context_->now();
-    repairs_due_ = std::min(std::max(repairs_due_, now) + pause, now + kRepairPauseMax);
+    repair_pace_.on_written(node_.log().next().bytes() - before, context_->now());
     context_->is_trimming =
         has_repairs ||
         site.parked().restore_early(data().peers().stable(), horizon_->certain(), data()) ||

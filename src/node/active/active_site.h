@@ -9,6 +9,7 @@
 #include "node/active/catch_up.h"
 #include "node/active/expiry_horizon.h"
 #include "node/active/key_uses.h"
+#include "node/active/repair_pace.h"
 #include "node/active/site_check.h"
 #include "node/active/slot_senders.h"
 #include "node/log/acknowledgements.h"
@@ -128,12 +129,12 @@ class ActiveSite {
   std::list<SitePeer> watched_peers_;
   std::set<std::string> unconfirmed_;  // sites that may have a different list of sites
   std::optional<SiteCheck> check_;
+  RepairPace repair_pace_;
   Acknowledgements acknowledgements_;
   std::function<std::vector<SiteNode>()> nodes_;
   SiteSlots slots_{active::Slots::all(), active::Slots::all(), {}};
 
   bool has_started_ = false, leads_ = false, is_maintaining_ = false;
-  Instant repairs_due_{};     // after large repairs, the next ones wait until then
   bool has_met_all_ = false;  // as a primary, this node has once had the writes of all sites
   bool is_reading_ = false;   // a replica has more of its log to read
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;

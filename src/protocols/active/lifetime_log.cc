@@ -67,6 +67,7 @@ bool ends_at_once(const Call& call) {
 std::size_t overwritten_word(const Call& call) {
   const Bytes name = call.spec.name;
   const auto has = [&](Bytes word) { return find_word(call, word) != 0; };
+  if (name == "ft.del") return 2;
   if (name == "set") return (has("exat") || has("pxat")) && call.size() == (has("get") ? 6 : 5);
   if (name.ends_with("store")) return name != "restore" || has("replace");
   if (name == "sort" || name.starts_with("georadius"))
@@ -139,16 +140,15 @@ LifetimeLog::Traits LifetimeLog::Traits::of(const commands::CommandSpec& spec) {
   const bool writes = has(spec.flags, commands::Flag::write);
   const bool sets = is_among(spec.name, " getset mset msetex msetnx psetex set setex setnx ");
   const bool adds = has(spec.flags, commands::Flag::deny_oom) || spec.name == "smove";
-  return {
-      .writes = writes,
-      .sets_string = sets,
-      .may_create = writes && adds && !sets,
-      .may_delete =
-          spec.name.ends_with("store") ||
-          is_among(spec.name,
-                   " bitop del delex expire expireat georadius georadiusbymember getdel getex hdel"
-                   " hexpire hexpireat hgetdel hgetex hpexpire hpexpireat json.del json.forget"
-                   " pexpire pexpireat set sort srem unlink vrem xdel zrem ")};
+  return {.writes = writes,
+          .sets_string = sets,
+          .may_create = writes && adds && !sets,
+          .may_delete =
+              spec.name.ends_with("store") ||
+              is_among(spec.name,
+                       " bitop del delex expire expireat ft.del georadius georadiusbymember getdel"
+                       " getex hdel hexpire hexpireat hgetdel hgetex hpexpire hpexpireat json.del"
+                       " json.forget pexpire pexpireat set sort srem unlink vrem xdel zrem ")};
 }
 
 LifetimeLog::Scope::Scope(const LifetimeLog& log, Call& call, Traits traits)

@@ -284,6 +284,7 @@ void Merge::show(const KeyName& name, Block& out, Answers& answers) {
 }
 
 void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answers) {
+  repair_demands_ += found.repairs.size();
   for (std::string& cell : found.repairs) repairs_.insert({name, std::move(cell)});
   if (found.repairs_deadline) repairs_.insert({name, std::nullopt});
   if (!found.answer.empty()) answers.emplace_back(name.first, std::move(found.answer));

@@ -60,6 +60,8 @@ class Merge {
   Histories::Garbage take_garbage() { return histories_.take_garbage(); }
   void add_repair(MergeState::Repair repair) { repairs_.insert(std::move(repair)); }
   bool has_repairs() const { return !repairs_.empty(); }
+  // Grows whenever a merge needs the repair of a cell, even if that is pending already.
+  std::uint64_t repair_demands() const { return repair_demands_; }
 
   void after_trim(const Progress& trimmed);
   void pack(Packer& out, const Slots& slots) const;  // writes a MergeState
@@ -111,6 +113,7 @@ class Merge {
   Histories histories_;
   ParkedData parked_;
   std::set<MergeState::Repair> repairs_;
+  std::uint64_t repair_demands_ = 0;
   // The keys whose outcome is postponed, each with its share of waiting_bytes_.
   std::map<KeyName, std::size_t> waiting_;
   std::size_t waiting_bytes_ = 0;

@@ -105,6 +105,7 @@ class Site {
   void write_floor(const Progress& kept, Data& data) const;
   ParkedData& parked() { return merge_.parked(); }
   bool has_repairs() const { return merge_.has_repairs(); }
+  std::uint64_t repair_demands() const { return merge_.repair_demands(); }
   bool write_repairs(Data& data, std::size_t bytes) { return merge_.write_repairs(data, bytes); }
 
   enum class TakeResult : std::uint8_t {

@@ -57,7 +57,12 @@ Result<PrimaryStates> read_primaries(Servers& servers) {
       return parse_unsigned(resp::info_field(info, name)).value_or(0);
     };
     PrimaryState& state = primaries[answer.server.to_string()];
-    if (resp::info_field(info, "maxmemory").empty()) continue;
+    if (resp::info_field(info, "maxmemory").empty()) {
+      // A proxy answers INFO itself, but passes this question on to a server.
+      if (const Result<resp::Value> status = servers.ask({"ACTIVE", "STATUS"}))
+        state.unmet_site = unmet_site_in(status->text);
+      continue;
+    }
     state = {.is_known = true,
              .run_id = std::string(resp::info_field(info, "run_id")),
              .is_replica = resp::info_field(info, "role") == "slave",
