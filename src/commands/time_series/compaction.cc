@@ -259,8 +259,7 @@ void Compaction::erase_for_rule(Rule& rule, Series& destination, TimeRange range
   const std::int64_t retention = source_.options.retention;
   const bool was_expiring = retention != 0 && newest.start < last_time - retention;
   if (destination.samples().find(newest.start) &&
-      (newest.start < source_.horizon() ||
-       (was_expiring && has_freed_samples(source_, destination, newest))))
+      (newest.start < source_.horizon() || (was_expiring && newest.start < first_time(source_))))
     rule.open = rule.bucket_of(newest.last_time() + 1);
   else if (erase(rule, destination, {newest.start, newest.start}))
     gather_again(rule, newest);
