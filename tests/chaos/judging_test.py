@@ -85,7 +85,7 @@ def test_the_plans_of_a_seed_are_valid_and_cover_every_pair(nodes: Nodes):
     assert {row for pair in draw.possible for row in pair} == \
         {row for table in TABLES for row in table.rows}, "every row can be drawn"
     assert ("power-loss", "quorum-cluster") in draw.possible
-    assert ("sharded", "tls") not in draw.possible
+    assert ("sharded", "two-sites") not in draw.possible
     covered = set()
     for plan in itertools.islice(draw, 1000):
         covered |= draw.pairs_of(plan.setup, plan.rounds)
@@ -106,7 +106,8 @@ def test_only_limits_the_tables_that_it_names(nodes: Nodes):
     assert all(all(plan.rounds) for plan in itertools.islice(rare, 30))
     assert allowed_rows(["cut"], otherwise=["kill", "quorum"]) == allowed_rows(["cut", "quorum"])
     assert Draw(5, allowed_rows(["no-faults"])).plan().events() == 0
-    for words, cause in ((["quorom"], "no row quorom"), (["sharded", "tls"], "no deployment has"),
+    for words, cause in ((["quorom"], "no row quorom"),
+                         (["sharded", "two-sites"], "no deployment has"),
                          (["sentinel", "move-slots"], "move-slots")):
         try:
             Draw(5, allowed_rows(words), wanted=words)
