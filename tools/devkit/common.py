@@ -153,7 +153,7 @@ def watch(args: list, limit_s: float, env: dict[str, str] | None = None) -> Ende
         child = subprocess.Popen([str(arg) for arg in args], cwd=ROOT, env=env, process_group=0,
                                  stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
         _children.add(child.pid)
-        is_late = not _ends_within(child.pid, limit_s)
+        is_late = not _ends_in_time(child.pid, limit_s)
         if is_late:
             os.kill(child.pid, signal.SIGTERM)
             _ends_within(child.pid, GRACE_S)
@@ -164,6 +164,25 @@ def watch(args: list, limit_s: float, env: dict[str, str] | None = None) -> Ende
         output.seek(0)
         text = (f"no end after {limit_s:g} s\n" if is_late else "") + text_of(output.read())
     return Ended(child.returncode, text, usage.ru_utime + usage.ru_stime)
+
+
+def _ends_in_time(pid: int, limit_s: float) -> bool:
+    """The time in which the child waits for a processor does not count, because a job of the lowest
+    priority can be starved by the other tests for half an hour."""
+    granted_s, rest_s = 0.0, limit_s
+    while not _ends_within(pid, rest_s):
+        rest_s = _starved_seconds(pid) - granted_s
+        if rest_s < limit_s / 100:
+            return False
+        granted_s += rest_s
+    return True
+
+
+def _starved_seconds(pid: int) -> float:
+    try:
+        return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
+    except OSError:  # the kernel keeps no such statistics
+        return 0
 
 
 def _ends_within(pid: int, seconds: float) -> bool:

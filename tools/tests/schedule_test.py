@@ -2,6 +2,7 @@
 import contextlib
 import io
 import os
+import subprocess
 import sys
 import tempfile
 import threading
@@ -11,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from devkit import durations, process_tests
-from devkit.common import ROOT, Tally, failure
+from devkit.common import ROOT, TIMED_OUT, Tally, failure, watch
 from devkit.durations import Duration
 from devkit.schedule import Job, Lane, Schedule, total_of
 
@@ -71,6 +72,18 @@ class ScheduleTest(unittest.TestCase):
                 self.job("test", lane=Lane.waiting, after=("build",))]
         Schedule(jobs, {}).run()
         self.assertEqual(self.order, ["build", "test", "proofs"])
+
+    @unittest.skipUnless(Path("/proc/self/schedstat").exists(), "the kernel does not tell")
+    def test_a_starved_program_is_not_taken_for_one_that_hangs(self):
+        def busy(seconds):
+            return ["taskset", "-c", str(min(os.sched_getaffinity(0))), sys.executable, "-S", "-c",
+                    f"import time\nwhile time.process_time() < {seconds}: pass"]
+        with contextlib.ExitStack() as rivals:
+            for _ in range(7):
+                rivals.callback(rivals.enter_context(subprocess.Popen(busy(1))).kill)
+            self.assertEqual(watch(busy(0.2), 0.8).code, 0)
+        self.assertEqual(watch(busy(60), 0.2).code, TIMED_OUT)
+        self.assertEqual(watch(["sleep", "60"], 0.2).code, TIMED_OUT)
 
     def test_a_skipped_job_does_not_say_ok(self):
         Schedule([self.job("test", Tally(skipped=1, remarks=["no root"]))], {}).run()
