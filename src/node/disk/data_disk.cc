@@ -5,7 +5,6 @@
 #include "base/amounts.h"
 #include "commands/cold_record.h"
 #include "node/clients/worker.h"
-#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -65,8 +64,6 @@ void DataDisk::tick() {
 
 bool DataDisk::work() {
   constexpr int kStepsMax = 32;
-  // The values that a failing build of an index holds are about to become movable again.
-  if (spiller_.finds_little() && node_.search().passing_bytes() != 0) spiller_.forget_findings();
   const bool spills_on = spiller_.on_turn();
   if (spiller_.holds_writers()) compaction_.consider(memory_limit_);
   if (!compaction_.is_running()) return spills_on;

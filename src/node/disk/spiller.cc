@@ -1,6 +1,7 @@
 #include "node/disk/spiller.h"
 
 #include "node/clients/worker.h"
+#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -34,6 +35,7 @@ void Spiller::catch_up() {
 }
 
 bool Spiller::on_turn() {
+  doubt_findings();
   if (!is_wanted_.load(std::memory_order_relaxed) && !holds_writers_) [[likely]]
     return false;
   is_wanted_ = false;
@@ -74,7 +76,14 @@ Sweep::Step Spiller::step(Sweep::Spills spills, const MemoryLevel& level) {
   movable_bytes_ = step.left_bytes;
   if (is_pass_under_pressure_) finds_little_ = *step.spillable_bytes <= level.limit / 10;
   is_pass_under_pressure_ = level.is_above_mark();
+  doubt_findings();
   return step;
+}
+
+// The values that a failing build of an index holds are about to become movable again, so a pass
+// that overlaps with that time proves nothing.
+void Spiller::doubt_findings() {
+  if (node_.search().passing_bytes() != 0) forget_findings();
 }
 
 void Spiller::forget_findings() { finds_little_ = is_pass_under_pressure_ = false; }

@@ -61,6 +61,7 @@ class Spiller {
   void catch_up();
   void age();
   Sweep::Step step(Sweep::Spills spills, const MemoryLevel& level);
+  void doubt_findings();
   bool must_hold(const MemoryLevel& level) const;
   void release_writers();
 
