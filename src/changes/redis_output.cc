@@ -205,6 +205,11 @@ void RedisOutput::on_piece_sent(const Replies& replies) {
   if (results.empty()) {  // see on_sent()
     large.temporary.begin_again();
   } else if (const Result<> taken = large.temporary.take_results(results.subspan(1)); !taken) {
+    // A temporary key expires, so it is the first victim of a policy such as volatile-ttl.
+    if (std::ranges::none_of(results, &Value::is_error) && ++pending_->losses > 1) {
+      pending_->batch.include_large_keys(pending_->built + 1);
+      return go_on();
+    }
     return try_again({Errc::err, fmt::format("the target cannot take the key {}: {}",
                                              resp::quoted(large.entry->key().substr(0, 128)),
                                              taken.error().text())});

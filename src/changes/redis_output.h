@@ -77,6 +77,7 @@ class RedisOutput final : public Output {
     Done done;
     std::string long_argument = {};  // of the last transaction; see describe_long_argument()
     std::size_t built = 0;           // of its large keys
+    unsigned losses = 0;             // of their temporary keys
   };
 
   void clear_if_due();

@@ -9,12 +9,13 @@
 
 namespace banyan::migration {
 
-// A tag also works through a proxy, whose slots are unknown. Not every key can be one.
+// A tag also works through a proxy, whose slots are unknown. Not every key can be one. With the key
+// at both ends, the name matches the patterns of users and homes that the key matches.
 std::string temporary_name(Bytes key, Bytes purpose, std::uint32_t slots) {
   const std::uint32_t slot = topology::slot_of(key, slots);
-  std::string name = fmt::format("{0}:{1}:{{{0}}}", key, purpose);
+  std::string name = fmt::format("{0}:{1}:{{{0}}}:{0}", key, purpose);
   for (std::uint64_t number = 0; topology::slot_of(name, slots) != slot; ++number)
-    name = fmt::format("{}:{}:{}", key, purpose, number);
+    name = fmt::format("{0}:{1}:{2}:{0}", key, purpose, number);
   return name;
 }
 

@@ -181,11 +181,11 @@ TEST_F(ExtractionTest, a_command_that_cannot_be_replayed_is_named) {
   EXPECT_TRUE(restored(false, {{"*doc"}}).starts_with("the command TS.LATER"));
 }
 
-TEST(Piecewise, a_temporary_name_has_the_prefix_and_the_slot_of_its_key) {
+TEST(Piecewise, a_temporary_name_has_both_ends_and_the_slot_of_its_key) {
   for (const std::uint32_t slots : {1024U, 16384U})
     for (const Bytes key : {"plain", "a{tag}b", "", "{}", "open{", "}close", "{}{x}"}) {
       const std::string name = temporary_name(key, slots);
-      EXPECT_TRUE(name.starts_with(key) && name != key);
+      EXPECT_TRUE(name.starts_with(key) && name.ends_with(key) && name != key);
       EXPECT_EQ(topology::slot_of(name, slots), topology::slot_of(key, slots)) << key;
     }
 }
