@@ -182,7 +182,8 @@ Result<> admit_by_policy(const Policy& policy, const Session& session, const Att
     return fail(Errc::custom, "MISCONF " + policy.data_disk_error);
   TRY_DO(policy.is_replica ? admit_on_replica(policy, session, attempt, flags)
                            : admit_on_primary(policy, spec, flags));
-  const bool has_keys = !attempt.keys.empty() || has(spec.flags, Flag::runs_queue);
+  const bool has_keys = !attempt.keys.empty() || has(spec.flags, Flag::runs_queue) ||
+                        spec.group == commands::Group::search;
   if (policy.site_lags && session.kind == SessionKind::normal && has(flags, Flag::write) &&
       has_keys)
     return fail(Errc::custom, "SITELAG Another site exceeds active-max-lag");

@@ -313,6 +313,7 @@ def test_clients_may_wait_for_the_other_site_or_be_refused(nodes: Nodes):
         assert client.call("WAITSITES", 1, 50) == 0
     ams.call("CONFIG", "SET", "active-max-lag", 50)
     wait_until(lambda: ams.error_of("DEL", "none").startswith("SITELAG"), "writes are refused")
+    assert ams.error_of("FT.CREATE", "index", "SCHEMA", "t", "TEXT").startswith("SITELAG")
     sites.mend()
     wait_until(lambda: "no error" in ams.error_of("DEL", "none"), "writes are taken again")
 

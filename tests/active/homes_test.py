@@ -79,7 +79,9 @@ def test_a_move_counts_as_unsent_until_the_other_site_has_it(nodes: Nodes):
     sites.cut()
     for shadowed in ("lock:7", "lock:?"):
         assert "takes precedence" in fra.error_of("ACTIVE", "HOME", shadowed, "ams")
-    fra.call("ACTIVE", "HOME", "lock:*", "ams")
+    with fra.client() as client:
+        assert client.pipeline([("ACTIVE", "HOME", "lock:*", "ams"),
+                                ("WAITSITES", 1, 100)]) == ["OK", 0]
 
     def is_sent() -> bool:
         return "unsent_bytes=0," in " ".join(fra.info("active").values())

@@ -65,6 +65,23 @@ def test_dropping_an_index_deletes_no_key_of_another_home(nodes: Nodes):
     assert found(ams) == [0, 1, 2]
 
 
+def test_wait_covers_a_drop_that_begins_before_the_index_is_built(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0, enable_debug_command="yes")
+    replica = nodes.banyan()
+    fill(primary, 20_000)
+    primary.call("DEBUG", "SET-ACTIVE-INDEXING", 0)
+    primary.call(*CREATE)
+    replica.follow(primary)
+    wait_until(lambda: primary.call("WAIT", 1, 100) == 1, "the replica is online")
+    replica.pause()
+    with primary.client() as client:
+        client.call("FT.DROPINDEX", "items", "DD")
+        assert client.call("WAIT", 1, 100) == 0
+        replica.resume()
+        assert client.call("WAIT", 1, 20_000) == 1
+    assert replica.call("DBSIZE") == 0
+
+
 def test_sites_agree_on_definitions_and_find_merged_keys(nodes: Nodes):
     for settings in ({}, {"active_backlog_size": "16kb", "active_backlog_disk_size": 0}):
         nodes.folder = nodes.folder / "next"

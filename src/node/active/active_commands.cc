@@ -77,8 +77,14 @@ Result<> home(Call& call) {
       (!name.empty() && name != settings.name &&
        std::ranges::count(settings.peers, name, &config::ActiveSite::Peer::name) == 0))
     return fail(fmt::format("No site is called '{}'.", name.substr(0, 128)));
-  return hand_to_site(call, [pattern, name](ActiveSite& site, Client client) {
-    answer_done(client, site.move_home(pattern, name));
+  return hand_to_site(call, [&node = node_of(call), pattern, name](ActiveSite& site,
+                                                                   Client client) {
+    if (const Result<> moved = site.move_home(pattern, name); !moved)
+      return answer_done(client, moved);
+    answer(client, [client, end = node.log().next()](resp::ReplyWriter& reply) {
+      client.worker->find(client.id)->session().last_write_offset = end.bytes();  // for WAITSITES
+      reply.ok();
+    });
   });
 }
 

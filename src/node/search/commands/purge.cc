@@ -68,7 +68,11 @@ class Purge : public std::enable_shared_from_this<Purge> {
     if (!has_ended)
       return go_on_later(client, waits ? 10ms : node_.keyspace().is_threaded() ? 1ms : 0ms);
     if (!client) return;
-    if (is_there(*client)) worker.find(client->id)->session().shows_data = true;
+    if (is_there(*client)) {
+      commands::Session& session = worker.find(client->id)->session();
+      session.shows_data = true;
+      session.last_write_offset = node_.log().next().bytes();  // for WAIT
+    }
     answer_here(*client, [&](resp::ReplyWriter& reply) {
       if (const Result<> written = write(reply); !written) reply.error(written.error());
     });
