@@ -263,11 +263,10 @@ def test_the_relay_builds_a_value_again_if_a_failover_may_have_shortened_it(node
 
 def test_the_relay_sends_a_value_whole_if_its_temporary_key_is_always_evicted(nodes: Nodes):
     source = nodes.banyan(repl_diskless_sync_delay=0)
-    target = nodes.banyan(maxmemory_policy="volatile-ttl")
+    target = nodes.banyan(maxmemory_policy="volatile-ttl", maxmemory_samples=64)
     fill(source, KINDS["list"], 8)
-    with target.client() as client:
-        client.pipeline([("SET", f"cached:{i}", os.urandom(100_000), "EX", 100_000)
-                         for i in range(300)])
+    for number in range(30):
+        target.call("SET", f"cached:{number}", os.urandom(MB), "EX", 100_000)
     target.call("CONFIG", "SET", "maxmemory", target.info("memory")["used_memory"])
     with Relay(nodes, url(source), url(target)) as relay:
         wait_until(lambda: target.call("LLEN", KEY) == source.call("LLEN", KEY), relay.log, 30)
