@@ -26,6 +26,7 @@ struct FetchedValues {
   // The remaining members are about the command that has waited.
   std::uint64_t command = 0;  // Session::commands at that time
   unsigned rounds_left = 0;   // how often it may wait again
+  std::uint64_t ticket = 0;   // its place in the line of the fetcher
   std::optional<Error> failure = {};
 };
 

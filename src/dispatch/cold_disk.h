@@ -33,6 +33,8 @@ class ColdDisk {
   virtual bool is_overfull() const = 0;
   // The most bytes that are fetched at once for one command.
   virtual std::size_t fetch_bytes_max() const = 0;
+  // While a worker has this many bytes being read, its other clients wait for their turn.
+  virtual std::size_t bytes_in_flight_max() const = 0;
   // Whether commands that need memory must wait until values have moved to the disk. When that
   // ends, each worker gets a call of Fetcher::on_room().
   virtual bool holds_writers() const = 0;

@@ -173,9 +173,9 @@ def test_clients_never_take_the_descriptors_that_a_save_needs(nodes: Nodes):
 def test_a_limit_of_descriptors_is_raised_as_far_as_allowed(nodes: Nodes):
     resource.setrlimit(resource.RLIMIT_NOFILE, (100, 1000))
     node = nodes.banyan(threads=1, maxclients=500)
-    assert "Raised the limit on open files to 532 from 100." in node.log()
+    assert "Raised the limit on open files to 692 from 100." in node.log()
     node.call("CONFIG", "SET", "maxclients", 600)
-    assert resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0] == 632
+    assert resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0] == 792
 
 
 def test_files_of_a_save_that_was_killed_go_at_the_next_start(nodes: Nodes):

@@ -107,17 +107,43 @@ def test_writes_that_only_shrink_values_stay_near_the_limit_on_a_full_disk(nodes
     assert client.pipeline([("HGET", refused, "small"), ("DEL", refused)]) == [b"1", 1]
 
 
+def test_writes_that_only_shrink_values_stay_near_the_limit_beside_small_keys(nodes: Nodes):
+    server, keys = start(nodes, maxmemory="8mb"), range(8000)
+    client = server.client(timeout_s=60)
+    in_pipelines(client, [("HSET", key, "small", 1, "large", value(key)) for key in keys])
+    in_pipelines(client, [("SET", f"small{key}", "x" * 200) for key in range(40_000)])
+    wait_until(lambda: status(server) == "few-values", "the small keys fill the memory")
+    in_pipelines(client, [("HDEL", key, "small") for key in keys])
+    assert int(server.info("memory")["used_memory_peak"]) < 16 * MB
+
+
+def test_many_readers_wait_for_their_turn_and_evict_nothing(nodes: Nodes):
+    server, keys = start(nodes, maxmemory_policy="allkeys-lru"), range(200)
+    in_pipelines(server.client(timeout_s=60), [("SET", key, value(key) * 100) for key in keys])
+    readers = [server.client(timeout_s=60) for _ in keys]
+    server.pause()
+    for key, reader in zip(keys, readers):
+        reader.send_raw(encode("STRLEN", key) + encode("APPEND", key, "x"))
+    readers.pop(100).close()
+    server.resume()
+    assert {(reader.read_reply().plain(), reader.read_reply().plain())
+            for reader in readers} == {(400_000, 400_001)}
+    assert server.call("DBSIZE") == len(keys)
+    assert int(server.info("memory")["used_memory_peak"]) < 30 * MB
+
+
 def test_deletions_return_room_to_a_full_disk(nodes: Nodes):
     control_disks(nodes)
-    server = start(nodes, maxmemory="8mb")
+    server = start(nodes, maxmemory="8mb", data_disk_size="128mb")
     fill(server, range(12_000))
     fault(server, "failing-writes").touch()
     client = server.client(timeout_s=60)
     in_pipelines(client, [("SET", f"more{key}", value(key)) for key in range(2000)])
     assert status(server) == "unwritable"
     full = figure(server, "file_bytes")
+    in_pipelines(client, [("DEL", key) for key in range(12_000) if key % 8 in (1, 2, 3)])
+    wait_until(lambda: figure(server, "file_bytes") < full, "a file has been closed", 30)
     in_pipelines(client, [("DEL", key) for key in range(12_000) if key % 4])
-    wait_until(lambda: figure(server, "file_bytes") < full - MB, "a file has been closed", 30)
     fault(server, "failing-writes").unlink()
     wait_until(lambda: figure(server, "file_bytes") < full / 2, "the others have too", 60)
     check(server, range(0, 12_000, 4))

@@ -88,7 +88,7 @@ Result<> DataDisk::admit_fetch() const {
 
 // The margin lets a consumer empty one cold list after the other while producers are refused.
 bool DataDisk::is_overfull() const {
-  if (segments_->share() != 0 && !spiller_.is_failing()) return false;
+  if (spiller_.helps()) return false;
   const MemoryLevel level = spiller_.level();
   return level.limit != 0 && level.used > level.limit / 10 * 11;
 }
@@ -97,6 +97,10 @@ std::size_t DataDisk::fetch_bytes_max() const {
   constexpr std::int64_t kLeast = 4L * 1024 * 1024, kMost = 64L * 1024 * 1024;
   return static_cast<std::size_t>(
       memory_limit_ == 0 ? kMost : std::clamp(memory_limit_ / 16, kLeast, kMost));
+}
+
+std::size_t DataDisk::bytes_in_flight_max() const {
+  return fetch_bytes_max() / 2 / node_.workers().size();
 }
 
 void DataDisk::fetch(unsigned worker, std::vector<store::ColdRead> reads, Promotion promotion,

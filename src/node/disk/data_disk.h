@@ -38,6 +38,7 @@ class DataDisk final : public dispatch::ColdDisk {
   Result<> admit_fetch() const override;
   bool is_overfull() const override;
   std::size_t fetch_bytes_max() const override;
+  std::size_t bytes_in_flight_max() const override;
   bool holds_writers() const override { return spiller_.holds_writers(); }
   void before_commands() override;
   // Reads and promotes the values, and blocks.

@@ -149,7 +149,7 @@ void Segments::release_unused() {
 std::vector<std::uint32_t> Segments::choose_victims() const {
   const std::lock_guard lock(mutex_);
   if (segments_.empty() || (file_bytes_ < share_ / 2 && !has_had_trouble_)) return {};
-  const double live_share_max = file_bytes_ < share_ / 8 * 7 ? 0.5 : 0.92;
+  const double live_share_max = file_bytes_ < share_ / 8 * 7 && !has_trouble_ ? 0.5 : 0.92;
   struct Candidate {
     double live_share;
     std::uint32_t number, live_bytes;

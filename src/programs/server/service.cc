@@ -195,10 +195,14 @@ void Service::ask_for_patience() {
 
 Result<> Service::fit_clients_max(config::Settings& settings) {
   std::uint32_t& clients_max = settings.network.clients_max;
-  const std::uint64_t kept =
-      kDescriptorsKept + kDescriptorsPerLoop * (server_.workers().size() - 1);
+  // data-disk-size can be set later, so room for its files is asked for in any case.
+  constexpr std::uint64_t kDescriptorsOfDataDisk = 160;
+  const bool has_disk = settings.memory.disk_bytes != 0;
+  const std::uint64_t kept = kDescriptorsKept + (has_disk ? kDescriptorsOfDataDisk : 0) +
+                             kDescriptorsPerLoop * (server_.workers().size() - 1);
   const std::uint64_t wanted = clients_max + kept;
-  const os::DescriptorLimit limit = os::raise_descriptor_limit(wanted);
+  const os::DescriptorLimit limit =
+      os::raise_descriptor_limit(wanted + (has_disk ? 0 : kDescriptorsOfDataDisk));
   if (limit.now >= wanted) {
     if (limit.now != limit.before)
       server_.logger().notice("Raised the limit on open files to {} from {}.", limit.now,
