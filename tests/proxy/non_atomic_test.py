@@ -167,6 +167,11 @@ def test_what_cannot_be_split_is_refused_with_advice(nodes: Nodes):
     assert plain.error_of("SINTER", A, B) == plain.error_of("BLPOP", A, B, 0) == CROSSSLOT
 
 
+def test_a_pop_without_a_direction_is_refused_under_its_own_name(nodes: Nodes):
+    proxy, _, _ = two_shards(nodes)
+    assert "'blmpop'" in str(proxy.client().pipeline([("BLMPOP", 1, 2, A, B)]))
+
+
 def test_pinned_clients_stay_atomic(nodes: Nodes):
     proxy, first, second = two_shards(nodes, "--pin", A)
     assert proxy.client().pipeline([*transaction(("SET", A, 1), ("SET", B, 2)), ("RENAME", A, B),

@@ -20,8 +20,9 @@ class PopWords {
     attempt_.assign(request.words.begin(), request.words.begin() + std::ptrdiff_t(key_at_) + 1);
     for (const Bytes word : request.words.subspan(keys.back() + 1)) attempt_.emplace_back(word);
     if (request.facts->count_at != 0) attempt_[request.facts->count_at] = "1";
-    // A server may round 0.001 down to 0, which means no timeout.
-    if (request.facts->blocks) attempt_[find_timeout(*request.facts, attempt(0))] = "0.002";
+    // A server may round 0.001 down to 0, which means no timeout. It refuses an attempt that has
+    // too few words to have one.
+    if (const std::size_t at = find_timeout(*request.facts, attempt(0))) attempt_[at] = "0.002";
   }
 
   const std::vector<std::string>& keys() const { return keys_; }

@@ -151,7 +151,7 @@ class SplitRename final : public SplitCall {
     if (copied_) return leave_both(bad.describe());
     bad.failure ? report({.failure = {{bad.failure->error, false}}}) : report(bad);
   }
-  void leave_changed() { leave_both("the source has changed meanwhile, and was kept"); }
+  void leave_changed() { leave_both("the source has changed or expired meanwhile"); }
   void leave_both(const std::string& reason) {
     report_partial("the destination was written, but the rename did not finish: " + reason);
   }
