@@ -155,6 +155,27 @@ TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
 }
 
 // Only traces are left of what the clients of b did after their copy had expired.
+// Site a has brought the key back in its copy of b, and c, which has renewed it too, copies a.
+TEST(Expiry, a_key_that_two_copying_sites_have_renewed_has_each_write_once) {
+  TestSites sites(3, true);
+  for (const ExpiryStory& story :
+       {ExpiryStory{"RPUSH k x y", "a RPUSH k u | c RPUSH k v", "x y u v"},
+        {"HSET k f 3", "a HINCRBY k f 1 | c HINCRBY k f 10", "f=14"},
+        {"SADD k x", "a SADD k u | c SADD k v", "u v x"}}) {
+    SCOPED_TRACE(story.steps);
+    for (TestSite& site : sites) site.start();
+    play(sites, fmt::format("a {}; PEXPIRE k 100", story.shared));
+    ASSERT_TRUE(sites.settle());
+    (void)sites[1].call({"SET", "trimmed", "1"});
+    sites[1].maintain(0);
+    play(sites, fmt::format("{} | a PEXPIRE k 900 | c PEXPIRE k 900 | +200 | b!", story.steps));
+    sites[0].copy(sites[1]);
+    sites[2].copy(sites[0]);
+    ASSERT_TRUE(sites.settle() && sites.agree());
+    EXPECT_EQ(value_of(sites[0], "k"), story.outcome);
+  }
+}
+
 TEST(Expiry, an_overflow_neither_loses_a_renewal_nor_undoes_a_deletion_in_silence) {
   constexpr Bytes kField = "a PERSIST k; HPEXPIRE k 900 FIELDS 1 f | +60 | b! | ";
   constexpr Bytes kWithField = "HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f";

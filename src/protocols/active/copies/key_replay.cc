@@ -89,6 +89,11 @@ class KeyReplay {
   // They have dropped a key that we have renewed. Our value returns, and their writes run on it.
   bool restore(const Step& renewal) {
     if ((key_.has_trimmed_rival || key_.untraced_until != 0) && entry() != nullptr) return false;
+    // A whole list of theirs would repeat the elements that ours has too.
+    if (std::ranges::any_of(key_.theirs, [](const Step& step) { return step.edit().whole != 0; }) &&
+        std::ranges::any_of(key_.theirs,
+                            [](const Step& step) { return step.edit().action == Action::list; }))
+      return false;
     const std::string theirs = entry() != nullptr ? whole_commands(name_, entry()) : "";
     const UnixMs their_deadline = entry() != nullptr ? entry()->expiry() : kNoExpiry;
     report_return();

@@ -26,6 +26,14 @@ bool begins_with_shared(const ReplayedKey& key) {
   return !key.ours.empty() && !std::ranges::min(key.ours, {}, &Step::dot).edit().begins_key;
 }
 
+// Returns true if their value goes back to one that an earlier replay has written as a whole.
+bool stems_from_whole(const ReplayedKey& key) {
+  const Step* last = nullptr;
+  for (const Step& step : key.theirs)
+    if (step.edit().removes_key() && (last == nullptr || step.dot > last->dot)) last = &step;
+  return last != nullptr && last->edit().whole != 0;
+}
+
 bool has_begun_anew(const ReplayedKey& key) { return key.their_times(Traces::kBeginning).put != 0; }
 
 }  // namespace
@@ -126,6 +134,8 @@ std::optional<Step> find_lost_renewal(const ReplayedKey& key, const store::Entry
     if (edit.action == Edit::Action::deadline) renewal = step;
   }
   if (!renewal || !begins_with_shared(key)) return std::nullopt;
+  // A third site may have brought the key back. Its value must not run on ours as further writes.
+  if (entry != nullptr && stems_from_whole(key)) return std::nullopt;
   const bool is_dropped =
       std::ranges::any_of(key.theirs, is_expiry_of_key) ||
       (key.untraced_until == 0 &&
