@@ -120,6 +120,9 @@ def test_slots_move_between_groups_and_proxies_are_seen_with_tls(nodes: Nodes):
     wait_job(page, carry_out(page, "/api/slots/move", slots=str(slot_of("hello")),
                              to=target.address))
     assert target.call("GET", "hello") == b"moved"
+    third = nodes.banyan(tls_auth_clients="no")
+    page.post("/api/groups/add", url=f"rediss://{third.address}")
+    assert third.address in slot_map(page)
 
 
 def test_sentinels_with_tls_and_a_password_promote_a_replica(nodes: Nodes):

@@ -172,7 +172,8 @@ def test_a_group_joins_gets_its_share_and_leaves(nodes: Nodes):
     proxy.call("MSET", *(word for key in keys for word in (key, key)))
     used.call("SET", "of", "others")
     for url, why in ((url_of(used), b"not empty"), (url_of(first), b"already"),
-                     (f"redis://:pw@{second.address}", b"without a password")):
+                     (f"redis://:pw@{second.address}", b"without a password"),
+                     (f"rediss://{second.address}", b"without TLS")):
         assert why in page.fetch("/api/groups/add", body={"url": url})[1]
     page.post("/api/groups/add", url=url_of(second))
     page.restart()  # without the URL of that group

@@ -90,7 +90,12 @@ void add_group(const Call& call) {
   const Result<client::Deployment> parsed = client::parse_url(call.text("url"));
   if (!parsed) return call.refuse(http::Status::bad_request, parsed.error().describe());
   const client::Origin& group = parsed->origins[0];
-  if (parsed->is_cluster || !have_same_login(*parsed, {}) || !group.servers[0].path.empty())
+  if (parsed->login.is_encrypted && !call.context.servers_use_tls)
+    return call.refuse(http::Status::bad_request, "the other groups are reached without TLS");
+  client::Deployment without_login;
+  without_login.login.is_encrypted = parsed->login.is_encrypted;
+  if (parsed->is_cluster || !have_same_login(*parsed, without_login) ||
+      !group.servers[0].path.empty())
     return call.refuse(http::Status::bad_request,
                        "expected redis://HOST or redis+sentinel://HOST/GROUP, without a password");
   const std::string first = group.servers[0].to_string();

@@ -12,6 +12,7 @@ ApiContext::ApiContext(Env& of, const client::Deployment& servers, Audit& log, S
       store(kept_in),
       page(std::move(at)),
       http(std::move(http_client)),
+      servers_use_tls(servers.login.is_encrypted),
       board(servers),
       caller(env.main_loop(), servers,
              [this](const std::string& address) {

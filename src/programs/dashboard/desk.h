@@ -46,6 +46,7 @@ struct ApiContext {
   Store& store;
   const std::string page;
   const std::unique_ptr<HttpClient> http;
+  const bool servers_use_tls;
   std::optional<HttpTls> peer_tls = {};  // set if the dashboards reach each other with HTTPS
   Board board;
   Caller caller;
