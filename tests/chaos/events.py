@@ -108,6 +108,9 @@ class Events:
             return True
         if not target.is_survivable or blow.primaries and not self.promise.has_failover:
             return False
+        if blow.primaries and fault.name == "cut-from-servers" and \
+                self.deployment.plan.has("lag-bound") and not self.deployment.is_cluster:
+            return False  # the Sentinels still reach a primary that has lost its replicas
         is_mixed = not all(each.is_banyan for each in site.nodes())
         if blow.primaries and is_mixed and not fault.isolates:
             return False  # other products notice only a server that does not answer them
