@@ -17,7 +17,7 @@ TESTS = Path(__file__).resolve().parents[1]
 # setpriv ends the namespaces if this process is killed.
 NAMESPACES = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
               "--kill-child", "--mount-proc"]
-IN_QUORUM = ("safety/lost", "safety/repeated", "safety/half", "safety/order")
+IN_QUORUM = ("safety/lost", "safety/half", "safety/order")
 ROUND_LIMIT_S = 400  # only to end what hangs; every wait of a trial has a shorter limit
 
 
@@ -55,14 +55,14 @@ def run_once(plan: Plan, programs: Programs, folder: Path) -> Result:
 
 def run(plan: Plan, programs: Programs, folder: Path, failures: list[Known]) -> Result:
     """A machine that is too busy makes deadlines pass and primaries change. A trial in which that
-    may have caused a new finding is run again, at most twice. Nothing excuses a crash, or lost and
-    repeated writes in quorum mode."""
+    may have caused a new finding is run again, at most twice. Nothing excuses a crash, a repeated
+    write, or a lost one in quorum mode."""
     excused: list[str] = []
     while True:
         result = run_once(plan, programs, folder)
         result.excused = excused
         new = [each for each in result.findings if not name_of(failures, plan, each)]
-        certain = ("safety/crash", *IN_QUORUM * plan.has(*QUORUMS.split()))
+        certain = ("safety/crash", "safety/repeated", *IN_QUORUM * plan.has(*QUORUMS.split()))
         if not new or not result.was_starved or len(excused) == 2 or \
                 any(each.kind in certain for each in new):
             return result
