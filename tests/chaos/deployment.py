@@ -151,7 +151,7 @@ class Deployment:
         self.names[name] += 1
         name += str(self.names[name])
         # Nobody empties a relay's file, which gets the whole value of a key at each change.
-        disk = Disk(self.folder / name, size_mb=1200 if kind is Kind.relay else 300)
+        disk = Disk(self.folder / name, size_mb=2400 if kind is Kind.relay else 300)
         member = Member(name, kind, program, self.network.add(name, number), disk,
                         self.logs / f"{name}.log")
         if kind in (Kind.server, Kind.sentinel):
