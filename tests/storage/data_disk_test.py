@@ -230,7 +230,8 @@ def test_the_policy_applies_only_when_the_disk_is_full_too(nodes: Nodes):
     server.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
     fill(server, range(20_000, 35_000))
     assert server.call("DBSIZE") > 13_000
-    assert int(server.info("memory")["used_memory"]) < 9 * MB
+    wait_until(lambda: int(server.info("memory")["used_memory"]) < 8 * MB,
+               "compaction has freed the 2 MB into which it reads")
 
     server.call("CONFIG", "SET", "maxmemory-policy", "noeviction", "data-disk-size", "128mb")
     fill(server, range(40_000, 45_000))
