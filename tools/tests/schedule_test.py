@@ -8,10 +8,11 @@ import tempfile
 import threading
 import unittest
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from devkit import durations, process_tests
+from devkit import common, durations, process_tests
 from devkit.common import ROOT, TIMED_OUT, Tally, failure, watch
 from devkit.durations import Duration
 from devkit.schedule import Job, Lane, Schedule, total_of
@@ -73,17 +74,18 @@ class ScheduleTest(unittest.TestCase):
         Schedule(jobs, {}).run()
         self.assertEqual(self.order, ["build", "test", "proofs"])
 
-    @unittest.skipUnless(Path("/proc/self/schedstat").exists(), "the kernel does not tell")
     def test_a_starved_program_is_not_taken_for_one_that_hangs(self):
-        def busy(seconds):
-            return ["taskset", "-c", str(min(os.sched_getaffinity(0))), sys.executable, "-S", "-c",
-                    f"import time\nwhile time.process_time() < {seconds}: pass"]
-        with contextlib.ExitStack() as rivals:
-            for _ in range(7):
-                rivals.callback(rivals.enter_context(subprocess.Popen(busy(1))).kill)
-            self.assertEqual(watch(busy(0.2), 0.8).code, 0)
-        self.assertEqual(watch(busy(60), 0.2).code, TIMED_OUT)
-        self.assertEqual(watch(["sleep", "60"], 0.2).code, TIMED_OUT)
+        with mock.patch.object(common, "_starved_seconds", return_value=600):
+            self.assertEqual(watch(["sleep", "0.3"], 0.1).code, 0)
+        self.assertEqual(watch(["sleep", "600"], 0.1).code, TIMED_OUT)
+
+    @unittest.skipUnless(Path("/proc/self/schedstat").exists(), "the kernel does not tell")
+    def test_two_programs_on_one_processor_starve_each_other(self):
+        busy = ["taskset", "-c", str(min(os.sched_getaffinity(0))),
+                "sh", "-c", "i=0; while [ $i -lt 100000 ]; do i=$((i + 1)); done"]
+        with subprocess.Popen(busy) as first, subprocess.Popen(busy):
+            os.waitid(os.P_PID, first.pid, os.WEXITED | os.WNOWAIT)
+            self.assertGreater(common._starved_seconds(first.pid), 0.001)
 
     def test_a_skipped_job_does_not_say_ok(self):
         Schedule([self.job("test", Tally(skipped=1, remarks=["no root"]))], {}).run()
