@@ -96,20 +96,27 @@ def test_a_replica_that_is_never_promoted_does_not_count(nodes: Nodes):
     wait_writable(primary)
 
 
-def test_a_connection_that_is_stuck_in_one_direction_is_replaced(nodes: Nodes):
+def check_stuck_connection_is_replaced(nodes: Nodes, direction: str) -> None:
     primary = nodes.banyan(primary_max_lag=6000, repl_diskless_sync_delay=0)
     replica, link = nodes.banyan(), nodes.cutter(primary)
     replica.follow(link)
     wait_writable(primary)
     nodes.wait_in_step(primary, replica)
-    link.stall("down")
+    link.stall(direction)
     primary.call("SET", "late", "x" * 1000)
-    wait_until(lambda: "reports in, but has received no writes" in primary.log(),
-               "it is noticed", 30)
+    wait_until(lambda: "has confirmed no writes" in primary.log(), "it is noticed", 30)
     link.resume()
     wait_until(lambda: replica.call("EXISTS", "late"), "the write arrives", 30)
     wait_until(lambda: primary.info("stats")["sync_partial_ok"] == "1", "the replica resumes", 30)
     assert primary.info("stats")["sync_full"] == "1"
+
+
+def test_a_connection_that_is_stuck_in_one_direction_is_replaced(nodes: Nodes):
+    check_stuck_connection_is_replaced(nodes, "down")
+
+
+def test_a_connection_that_is_stuck_in_both_directions_is_replaced(nodes: Nodes):
+    check_stuck_connection_is_replaced(nodes, "both")
 
 
 def test_writers_that_wait_learn_of_a_new_role(nodes: Nodes):

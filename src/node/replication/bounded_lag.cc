@@ -106,10 +106,11 @@ void BoundedLag::publish() {
     floor_ = {.replid = std::string(node_.log_history().now().id.text()), .offset = *offset};
 }
 
-// A replica that goes on reporting in, but receives nothing, has a connection that is stuck in one
-// direction. TCP waits ever longer between its attempts, up to minutes. A new connection starts
-// afresh and may take another route. It is tried once at each offset, because a large value may
-// merely be slow, and only if the backlog spares the replica a full synchronisation.
+// A replica that confirms nothing new may have a stuck connection, on which TCP waits ever longer
+// between its attempts, up to minutes. Its reports prove nothing, because they stall too when our
+// packets are lost. A new connection starts afresh and may take another route. It is tried once at
+// each offset, because a large value may merely be slow, and only if the backlog spares the replica
+// a full synchronisation.
 void BoundedLag::replace_stuck_links() {
   const Instant now = node_.main_worker().loop().now();
   const std::int64_t held_from =
@@ -120,13 +121,12 @@ void BoundedLag::replace_stuck_links() {
     const Progress present{.acked = replica.acked(), .since = now};
     Progress& progress = progress_.try_emplace(replica.name(), present).first->second;
     if (progress.acked != present.acked) progress = present;
-    const Instant reported_at = now - replica.lag(now);
-    if (core_.state() != State::refusing || reported_at - progress.since < quorum::kAckPeriod ||
+    if (core_.state() != State::refusing || now - progress.since < quorum::kAckPeriod ||
         progress.acked < held_from || std::exchange(progress.was_reset, true))
       return;
     node_.logger().warning(
-        "Replica {} reports in, but has received no writes for more than a second. Its connection "
-        "is closed, so that it opens a new one.",
+        "Replica {} has confirmed no writes for more than a second. Its connection is closed, so "
+        "that it opens a new one.",
         replica.name());
     feed.break_off();
   });
