@@ -111,7 +111,8 @@ void Fetcher::start(commands::Session& session, const Request& request, ColdKeys
                            });
 }
 
-// A client that is resumed may turn out to need no read, so the next turn looks at the line again.
+// Resumes waiting clients until their reads reach the limit. A resumed client may need no read
+// after all, and would then not advance the line, so the next turn of the loop calls this again.
 void Fetcher::advance_line() {
   const std::size_t limit = shared_.cold_disk->bytes_in_flight_max();
   if (bytes_in_flight_ >= limit) return;

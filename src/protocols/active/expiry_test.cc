@@ -154,8 +154,7 @@ TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
     }
 }
 
-// Only traces are left of what the clients of b did after their copy had expired.
-// Site a has brought the key back in its copy of b, and c, which has renewed it too, copies a.
+// Sites a and c have renewed a key that has expired at b. Then a copies b, and c copies a.
 TEST(Expiry, a_key_that_two_copying_sites_have_renewed_has_each_write_once) {
   TestSites sites(3, true);
   for (const ExpiryStory& story :
@@ -176,6 +175,22 @@ TEST(Expiry, a_key_that_two_copying_sites_have_renewed_has_each_write_once) {
   }
 }
 
+// As above, but the list has expired at a too when c copies it.
+TEST(Expiry, a_list_that_has_returned_and_expired_again_has_no_element_twice) {
+  TestSites sites(3, true);
+  play(sites, "a RPUSH k x y; PEXPIRE k 100");
+  ASSERT_TRUE(sites.settle());
+  (void)sites[1].call({"SET", "trimmed", "1"});
+  sites[1].maintain(0);
+  play(sites, "a RPUSH k u; PEXPIRE k 900 | c RPUSH k v; PEXPIRE k 9000 | +200 | b!");
+  sites[0].copy(sites[1]);
+  play(sites, "+1000 | a!");
+  sites[2].copy(sites[0]);
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(value_of(sites[0], "k"), "x y v");
+}
+
+// Only traces are left of what the clients of b did after their copy had expired.
 TEST(Expiry, an_overflow_neither_loses_a_renewal_nor_undoes_a_deletion_in_silence) {
   constexpr Bytes kField = "a PERSIST k; HPEXPIRE k 900 FIELDS 1 f | +60 | b! | ";
   constexpr Bytes kWithField = "HSET k f 1 g 2; HPEXPIRE k 50 FIELDS 1 f";

@@ -26,7 +26,7 @@ bool begins_with_shared(const ReplayedKey& key) {
   return !key.ours.empty() && !std::ranges::min(key.ours, {}, &Step::dot).edit().begins_key;
 }
 
-// Returns true if their value goes back to one that an earlier replay has written as a whole.
+// Returns true if the last write that replaced their value was a replay, which writes it whole.
 bool stems_from_whole(const ReplayedKey& key) {
   const Step* last = nullptr;
   for (const Step& step : key.theirs)
