@@ -58,7 +58,8 @@ def install(peer: str) -> None:
             return
         say(f"installing {' '.join(PACKAGES[peer])} in {folder}")
         shutil.rmtree(folder, ignore_errors=True)
-        if run(["micromamba", "create", "--yes", "--quiet", "--prefix", folder,
+        # With --quiet, micromamba would not say why it has failed.
+        if run(["micromamba", "create", "--yes", "--prefix", folder,
                 "--root-prefix", folder.parent / "mamba", "--override-channels",
                 "--channel", "conda-forge", *PACKAGES[peer]], timeout_s=1200, quiet=True) != 0:
             raise DevError(f"micromamba could not install {' '.join(PACKAGES[peer])}")
