@@ -12,6 +12,10 @@ namespace banyan::node {
 std::string replication_info(Node& node);  // replication/info_replication.cc
 std::string sentinel_info(Node& node);     // sentinel/replies.cc
 
+// A replica begins to follow its primary only after it has loaded its files, but must not pass for
+// a primary until then. The shared gate suffices for this call.
+bool loads_as_replica(Node& node);  // replication/info_replication.cc
+
 inline const char* mode_of(Node& node) {
   if (node.sentinel() != nullptr) return "sentinel";
   return node.settings().cluster.enabled ? "cluster" : "standalone";

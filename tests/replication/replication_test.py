@@ -380,3 +380,22 @@ def test_a_transaction_that_spans_a_change_of_role_is_redirected(nodes: Nodes):
     node.follow(other)
     assert str(client.pipeline([("EXEC",)])[0]) == f"REDIRECT 127.0.0.1:{other.port}"
     assert "without MULTI" in str(client.pipeline([("EXEC",)])[0])
+
+
+def test_a_replica_reports_its_role_while_it_loads_its_files(nodes: Nodes):
+    primary = make(nodes)
+    for replica in (make(nodes), nodes.redis(enable_debug_command="yes")):
+        replica.populate(1000)
+        replica.call("SAVE")
+        replica.stop()
+        replica.launch("--replicaof", "127.0.0.1", str(primary.port), "--key-load-delay", "20000",
+                       "--loading-process-events-interval-bytes", "1024")
+        wait_until(lambda node=replica: node.info("persistence")["loading"] == "1", "it loads")
+        info = replica.info("replication")
+        assert [info[name] for name in ("role", "master_port", "master_link_status")] == \
+            ["slave", str(primary.port), "down"]
+        assert replica.call("ROLE") == [b"slave", b"127.0.0.1", primary.port, b"connect", -1]
+        assert b"replica" in replica.call("HELLO")
+        assert replica.info("persistence")["loading"] == "1"
+        replica.call("CONFIG", "SET", "key-load-delay", 0)
+        replica.wait_link_up()

@@ -84,7 +84,7 @@ void describe_server(Node& node, const ClientSession& client, resp::ReplyWriter&
   reply.bulk(mode_of(node));
   if (has_role) {
     reply.bulk("role");
-    reply.bulk(node.policy().is_replica ? "replica" : "master");
+    reply.bulk(node.policy().is_replica || loads_as_replica(node) ? "replica" : "master");
   }
   reply.bulk("modules");
   node.sentinel()

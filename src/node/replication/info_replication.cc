@@ -33,6 +33,8 @@ std::string link_lines(Node& node, Instant now) {
   const Replication& replication = node.replication();
   const ReplicaLink& link = replication.upstream().link();
   const config::Replication& settings = node.settings().replication;
+  const replication::Address primary =
+      link.primary().value_or(replication::Address{settings.primary_host, settings.primary_port});
   const bool up = link.state() == ReplicaLink::State::streaming;
   const bool syncing = link.state() == ReplicaLink::State::awaiting_snapshot ||
                        link.state() == ReplicaLink::State::receiving_snapshot ||
@@ -50,9 +52,8 @@ std::string link_lines(Node& node, Instant now) {
       // Redis's second replication buffer, which does not exist here.
       "replicas_repl_buffer_size:0\r\n"
       "replicas_repl_buffer_peak:0\r\n",
-      link.primary()->host, link.primary()->port, up ? "up" : "down",
-      up ? seconds(now - link.last_io()) : -1, syncing ? 1 : 0,
-      offset + (up ? figures.unfinished_bytes : 0), offset);
+      primary.host, primary.port, up ? "up" : "down", up ? seconds(now - link.last_io()) : -1,
+      syncing ? 1 : 0, offset + (up ? figures.unfinished_bytes : 0), offset);
   out += fmt::format("replica_parallel_writes:{}\r\n",
                      replication.upstream().figures().parallel_writes);
   if (syncing) out += sync_lines(link, now);
@@ -116,7 +117,6 @@ std::string lease_lines(Node& node, Instant now) {
 // What Sentinels must know about a primary. The lines after the second are absent unless they
 // apply.
 std::string standing_lines(Replication& replication, Instant now) {
-  if (replication.is_replica()) return "";
   std::string out = fmt::format("primary_started_empty:{:d}\r\nprimary_tenure:{}\r\n",
                                 replication.upstream().link().safekeeping().began_empty(),
                                 to_string(replication.guardian().tenure()));
@@ -133,6 +133,12 @@ std::string standing_lines(Replication& replication, Instant now) {
 
 }  // namespace
 
+// With a declared restore, the role is decided after the load.
+bool loads_as_replica(Node& node) {
+  return node.policy().loading && !node.settings().replication.primary_host.empty() &&
+         !node.persistence().directory().is_restoring();
+}
+
 std::string replication_info(Node& node) {
   Replication& replication = node.replication();
   const Instant now = node.main_worker().loop().now();
@@ -140,18 +146,19 @@ std::string replication_info(Node& node) {
   figures.window.first =
       std::min(figures.window.first, replication.replicas().log_on_disk().first());
   const log::History& history = node.log_history().now();
-  std::string out = fmt::format("role:{}\r\n", replication.is_replica() ? "slave" : "master");
-  if (replication.is_replica()) out += link_lines(node, now);
-  // A server takes up its role only after the load, but a restarted primary needs to know this.
-  if (!replication.is_replica() && node.policy().loading &&
-      node.settings().replication.priority == 0)
+  const bool is_replica = replication.is_replica() || loads_as_replica(node);
+  std::string out = fmt::format("role:{}\r\n", is_replica ? "slave" : "master");
+  if (is_replica) out += link_lines(node, now);
+  // A restarted primary does not wait for a loading member that can never lead.
+  if (!is_replica && node.policy().loading && node.settings().replication.priority == 0)
     out += "slave_priority:0\r\n";
   out += fmt::format("connected_slaves:{}\r\n", replication.replicas().all().size());
   const config::Replication& settings = node.settings().replication;
   if (settings.min_replicas_to_write > 0 && settings.min_replicas_max_lag.count() > 0)
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
-  out += replication.bounded_lag().info() + standing_lines(node.replication(), now);
+  out += replication.bounded_lag().info();
+  if (!is_replica) out += standing_lines(replication, now);
   if (node.replication().guardian().is_restored() || node.persistence().directory().is_restoring())
     out += "primary_restored:1\r\n";
   out += "repl_history:" + node.log_history().describe().text() + "\r\n";

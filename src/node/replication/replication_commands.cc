@@ -4,6 +4,7 @@
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
+#include "node/info.h"
 #include "node/log/await_copies.h"
 #include "node/replication/replication.h"
 #include "node/search/search_driver.h"
@@ -251,14 +252,17 @@ Result<> lease(Call& call) {
 
 Result<> role(Call& call) {
   const Replication& replication = node_of(call).replication();
-  if (replication.is_replica()) {
+  if (replication.is_replica() || loads_as_replica(node_of(call))) {
     const replication::ReplicaLink& link = replication.upstream().link();
+    const config::Replication& settings = node_of(call).settings().replication;
+    const replication::Address primary =
+        link.primary().value_or(replication::Address{settings.primary_host, settings.primary_port});
     call.reply.array(5);
     call.reply.bulk("slave");
-    call.reply.bulk(link.primary()->host);
-    call.reply.integer(link.primary()->port);
+    call.reply.bulk(primary.host);
+    call.reply.integer(primary.port);
     // In Redis, building the indexes is a part of loading. Clients avoid the replica meanwhile.
-    const Bytes state = replication::role_name(link.state());
+    const Bytes state = link.primary() ? replication::role_name(link.state()) : "connect";
     const bool is_building = state == "connected" && node_of(call).search().census().reloading != 0;
     call.reply.bulk(is_building ? "sync" : state);
     call.reply.integer(link.position() ? link.position()->offset : -1);
