@@ -20,6 +20,9 @@ foreach(name libstdc++.so.6 libgcc_s.so.1)
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name} OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
   file(REAL_PATH ${library} library)
   install(FILES ${library} DESTINATION /usr/lib/banyan RENAME ${name} ${system})
+  # CPack strips only what this project has built.
+  install(CODE "execute_process(COMMAND \"${CMAKE_STRIP}\" --strip-unneeded \"\$ENV{DESTDIR}/usr/lib/banyan/${name}\"
+    COMMAND_ERROR_IS_FATAL ANY)" ${system})
 endforeach()
 get_target_property(fmt_library fmt::fmt LOCATION)
 foreach(library ${fmt_library} ${BANYAN_yaml-cpp_LIBRARY} ${BANYAN_simdjson_LIBRARY} ${BANYAN_re2_LIBRARY}

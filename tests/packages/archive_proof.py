@@ -14,7 +14,7 @@ def check_programs(machine: Machine):
         assert machine.shell(f"/opt/bin/{program.name} --version"), program.name
         found = machine.shell(f"ldd $(realpath /opt/bin/{program.name}) | grep '=>' | grep -v /opt")
         assert {line.split(".")[0].strip() for line in found.splitlines()} <= \
-            {"libc", "libm", "libresolv"}, found
+            {"libc", "libdl", "libm", "libresolv"}, found  # parts of glibc
 
 
 def start(machine: Machine, program: str, port: int, settings: str):
