@@ -106,11 +106,11 @@ void BoundedLag::publish() {
     floor_ = {.replid = std::string(node_.log_history().now().id.text()), .offset = *offset};
 }
 
-// A replica that confirms nothing new may have a stuck connection, on which TCP waits ever longer
-// between its attempts, up to minutes. Its reports prove nothing, because they stall too when our
-// packets are lost. A new connection starts afresh and may take another route. It is tried once at
-// each offset, because a large value may merely be slow, and only if the backlog spares the replica
-// a full synchronisation.
+// If a replica confirms nothing new, its connection may be stuck: after lost packets, TCP waits up
+// to minutes between retransmissions. The primary closes such a connection even if the replica is
+// silent, because a new one starts without that delay and may take another route. It does so only
+// once at each offset, because a large value may merely be slow, and only if the backlog spares the
+// replica a full synchronisation.
 void BoundedLag::replace_stuck_links() {
   const Instant now = node_.main_worker().loop().now();
   const std::int64_t held_from =

@@ -154,7 +154,7 @@ TEST(Expiry, a_renewed_key_outlives_a_copy_in_either_direction) {
     }
 }
 
-// Sites a and c have renewed a key that has expired at b. Then a copies b, and c copies a.
+// Sites a and c renew a key that expires at site b. Site a copies site b, and site c copies site a.
 TEST(Expiry, a_key_that_two_copying_sites_have_renewed_has_each_write_once) {
   TestSites sites(3, true);
   for (const ExpiryStory& story :
@@ -175,7 +175,7 @@ TEST(Expiry, a_key_that_two_copying_sites_have_renewed_has_each_write_once) {
   }
 }
 
-// As above, but the list has expired at a too when c copies it.
+// As above, but the list has also expired at site a by the time that site c copies site a.
 TEST(Expiry, a_list_that_has_returned_and_expired_again_has_no_element_twice) {
   TestSites sites(3, true);
   play(sites, "a RPUSH k x y; PEXPIRE k 100");

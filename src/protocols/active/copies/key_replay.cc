@@ -89,7 +89,7 @@ class KeyReplay {
   // They have dropped a key that we have renewed. Our value returns, and their writes run on it.
   bool restore(const Step& renewal) {
     if ((key_.has_trimmed_rival || key_.untraced_until != 0) && entry() != nullptr) return false;
-    // If a replay has rewritten their list, its pushes would add the shared elements a second time.
+    // If a replay rewrote their whole list, applying it to ours would repeat the shared elements.
     if (std::ranges::any_of(key_.theirs, [](const Step& step) { return step.edit().whole != 0; }) &&
         std::ranges::any_of(key_.theirs,
                             [](const Step& step) { return step.edit().action == Action::list; }))
