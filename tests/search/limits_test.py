@@ -105,6 +105,58 @@ def test_an_index_that_does_not_fit_is_built_when_there_is_room(nodes: Nodes):
     wait_until(lambda: answer(node, *COUNT) == [20_001], "the index is built", 60)
 
 
+def fill_with_unique_words(node: Node, count: int) -> None:
+    words = (" ".join(f"{field}x{n}" for field in "abcd") for n in range(count))
+    with node.client(timeout_s=120) as client:
+        client.pipeline([("HSET", f"k{n}", "t", text, "u", text.replace("x", "y"))
+                         for n, text in enumerate(words)])
+
+
+def outcome_of_build(node: Node, name: str) -> str:
+    def is_over():
+        info = index_info(node, name)
+        return info["indexing"] == 0 or info["Index Errors"][-1] == b"OOM failure"
+    wait_until(is_over, "the build ends", 60)
+    return str(answer(node, "FT.SEARCH", name, "*", "LIMIT", 0, 0))
+
+
+def test_a_build_counts_memory_that_is_being_freed_only_once(nodes: Nodes):
+    node = nodes.banyan(threads=1)
+    if "jemalloc" not in node.info("memory")["mem_allocator"]:
+        return  # other allocators do not count by thread
+
+    def used():
+        return int(node.info("memory")["used_memory"])
+
+    def replace(removal, *fields):
+        limit_to(node, 1 << 20)
+        with node.client(timeout_s=60) as client:
+            client.pipeline([("MULTI",), removal, ("FT.CREATE", "new", "SCHEMA", *fields),
+                             ("EXEC",)])
+        outcome = outcome_of_build(node, "new")
+        node.call("CONFIG", "SET", "maxmemory", 0)
+        node.call("FT.DROPINDEX", "new")
+        wait_until(lambda: used() < data + (2 << 20), "only the keys are left", 60)
+        return outcome
+
+    def add_index():
+        node.call("FT.CREATE", "old", "SCHEMA", "t", "TEXT")
+        assert outcome_of_build(node, "old") == "[50000]"
+        return "FT.DROPINDEX", "old"
+
+    def add_set():
+        for start in range(0, 500_000, 10_000):
+            node.call("SADD", "set", *(f"m{n:043}" for n in range(start, start + 10_000)))
+        return "UNLINK", "set"
+
+    fill_with_unique_words(node, 50_000)
+    data = used()
+    for add in (add_index, add_set):
+        assert replace(add(), "t", "TEXT") == "[50000]"
+        assert "does not fit" in replace(add(), "t", "TEXT", "u", "TEXT"), add.__name__
+    assert node.call("DBSIZE") == 50_000
+
+
 def test_a_server_is_not_ready_until_it_can_search(nodes: Nodes):
     node = nodes.banyan(enable_debug_command="yes", threads=1)
     fill(node, 20_000)

@@ -2,6 +2,7 @@
 
 #include "base/amounts.h"
 #include "base/yield_point.h"
+#include "node/clients/metrics.h"
 
 namespace banyan::node {
 
@@ -43,22 +44,27 @@ search::Account SearchDriver::account() const {
 
 // The caller holds the mutex of the indexes, which the simulator does not know. It must therefore
 // not switch workers at the short locks that finding the usage takes.
+//
+// A build keeps the largest room that it has seen, so the room must never be too large. Deleted
+// values therefore become room only as they are freed, and until then they extend the allowance.
 search::Room SearchDriver::find_room() const {
+  const std::int64_t deleted = node_.metrics().bytes_to_free;
   YieldScheduler* scheduler = nullptr;
   if constexpr (kYields) std::swap(scheduler, yield_scheduler);
   const auto [used, limit] = find_usage_();
   if constexpr (kYields) std::swap(scheduler, yield_scheduler);
-  return {limit - used, limit / 32, node_.env().thread_memory().bytes()};
+  return {limit - used, limit / 32 + deleted, node_.env().thread_memory().bytes()};
 }
 
+// The charge falls while the memory is freed, which would otherwise count as free twice.
 void SearchDriver::free_later(search::Indexes::Gone gone) {
   if (gone.empty()) return;
   store::Charge charge(passing_);
   for (const auto& index : gone)
     charge.add(static_cast<std::int64_t>(index->figures().memory_bytes()));
   node_.env().main_loop().offload(
-      [charge = std::move(charge), old = std::move(gone)]() mutable {
-        old.clear();
+      [&env = node_.env(), charge = std::move(charge), old = std::move(gone)]() mutable {
+        charge.measure(env.thread_memory(), [&] { old.clear(); });
         charge.set(0);
       },
       [] {});

@@ -190,7 +190,9 @@ std::pair<std::int64_t, std::int64_t> Eviction::usage_for_builds() const {
   if (budget_.limit != 0 &&
       !(node_.policy().is_replica && node_.settings().replication.ignore_maxmemory))
     limit = std::min(limit, budget_.limit);
-  return {counted_bytes() - bytes_being_freed(), limit};
+  // Both figures fall while an index is freed. In this order, their difference is never too low.
+  const std::int64_t counted = counted_bytes();
+  return {counted - static_cast<std::int64_t>(node_.search().passing_bytes()), limit};
 }
 
 std::size_t Eviction::room_for_queries() const {
