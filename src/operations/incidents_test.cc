@@ -196,6 +196,30 @@ TEST(Handover, is_no_outage_while_only_the_former_primary_has_been_asked) {
   EXPECT_EQ(all.headline(), "Group 1: no primary is available.");
 }
 
+TEST(Handover, is_no_outage_in_a_cluster_in_any_order_of_the_polls) {
+  constexpr Bytes kOther = "c 10.0.0.3:6379@2 master - 0 0 2 connected 5001-16383\n";
+  std::string order = "123";
+  do {
+    Judged all("redis+cluster://10.0.0.3:6379");
+    all.map(server_on(3), fmt::format("a 10.0.0.1:6379@2 master - 0 0 1 connected 0-5000\n"
+                                      "b 10.0.0.2:6379@2 slave a 0 0 1 connected\n{}",
+                                      kOther));
+    for (const int i : {1, 3}) all.primary(server_on(i));
+    all.replica(server_on(2), server_on(1));
+    all.headline();
+    for (const char polled : order) {
+      if (polled == '1') all.replica(server_on(1), server_on(2));
+      if (polled == '2') all.primary(server_on(2));
+      if (polled == '3')
+        all.map(server_on(3), fmt::format("a 10.0.0.1:6379@2 slave b 0 0 3 connected\n"
+                                          "b 10.0.0.2:6379@2 master - 0 0 3 connected 0-5000\n{}",
+                                          kOther));
+      const std::string headline = all.headline();
+      EXPECT_TRUE(headline.starts_with("Serving")) << order << ", " << polled << ": " << headline;
+    }
+  } while (std::ranges::next_permutation(order).found);
+}
+
 TEST_F(Incidents, a_remedy_is_not_done_merely_because_its_node_fell_silent) {
   all.set_fields(server_on(2), "slave_priority:0\n");
   headline();

@@ -42,7 +42,9 @@ void Survey::note_handover(const std::string& from, const std::string& to) {
   const auto found = nodes_.find(to);
   if (found == nodes_.end()) return;
   Node& heir = found->second;
-  if (!heir.is_up() || !heir.facts.is_replica || heir.facts.primary != from) return;
+  // The map of a cluster may already show the heir as the owner of the slots.
+  const bool is_heir = heir.facts.primary == from || slots_.contains(to);
+  if (!heir.is_up() || !heir.facts.is_replica || !is_heir) return;
   heir.facts.is_replica = false;
   heir.facts.primary.clear();
   heir.facts.reads_refusal.clear();
