@@ -140,7 +140,6 @@ struct Context {
   std::size_t memory_limit = SIZE_MAX;      // maxmemory
   std::size_t script_bytes_max = SIZE_MAX;  // for an interpreter, under maxmemory-auto
   bool in_script = false;
-  bool lua_legacy_results = false;
   bool verifies_dumps = true;  // RESTORE looks at the checksum
   config::RdbFormat rdb_format = config::RdbFormat::automatic;
   // Words of the command that lie in blobs of their own, for Database::value_of().

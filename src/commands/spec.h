@@ -227,9 +227,7 @@ constexpr bool valid(Family family) {
     for (const char c : spec.name)
       if (c >= 'A' && c <= 'Z') return false;
     if (spec.summary.empty() || spec.since.empty() || spec.arity.value == 0) return false;
-#if !defined(__SANITIZE_ADDRESS__)  // under that preset's UBSan, gcc 12 calls this no constant
     if (spec.run == nullptr && spec.subcommands.empty()) return false;
-#endif
     if (has(spec.flags, Flag::write) && has(spec.flags, Flag::readonly)) return false;
     if (has(spec.flags, Flag::shares_keys) &&
         (!has(spec.flags, Flag::readonly) || has(spec.flags, Flag::exclusive | Flag::blocking)))

@@ -49,14 +49,14 @@ struct ActiveSite {
 
 inline constexpr std::chrono::milliseconds kPrimaryMaxLagMin{500}, kPrimaryMaxLagMax{600'000};
 
-inline constexpr std::string_view kReplicaModules[] = {"bf", "timeseries"};
+inline constexpr std::string_view kReplicaModules[] = {"bf", "timeseries", "json"};
 
 struct Replication {
   std::string primary_host;  // empty = this node is a primary
   std::uint16_t primary_port = 0;
   std::string primary_user, primary_password, primary_password_file;
   bool serve_stale_data = true, read_only = true, ignore_maxmemory = true, lazy_flush = false;
-  bool ignore_disk_write_errors = false, announced = true, replicas_have_json = false;
+  bool ignore_disk_write_errors = false, announced = true;
   int replica_modules = 0;  // bit i stands for kReplicaModules[i]
   int priority = 100;       // 0 = never promote
   std::string announce_ip;

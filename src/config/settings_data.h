@@ -77,7 +77,6 @@ struct Limits {
   std::int64_t bulk_bytes = 512 * 1024 * 1024;
   std::chrono::milliseconds busy_reply_threshold{5000};
   std::chrono::milliseconds search_timeout{5000};
-  bool lua_legacy_results = false;
   std::int64_t tracking_table_keys = 1000000;
   KeyEvents keyspace_events;
   std::uint32_t default_resp = 2;

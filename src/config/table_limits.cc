@@ -39,11 +39,6 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Limits::search_timeout>>(0, kMillisecondsMax),
      .summary = "A [query](search.md) without a TIMEOUT of its own returns an error after this "
                 "many milliseconds; 0 sets no limit."},
-    {.name = "lua-legacy-results",
-     .kind = boolean<In<&Limits::lua_legacy_results>>(),
-     .summary = "Makes Lua's library functions return [what they did with "
-                "LuaJIT](scripts.md#results-of-luajit), "
-                "instead of what they return in Redis."},
     {.name = "tracking-table-max-keys",
      .kind = integer<In<&Limits::tracking_table_keys>>(0, kInt64Max),
      .extreme = {1, 8},

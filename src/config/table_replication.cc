@@ -18,7 +18,8 @@ constexpr ChoiceName kDisklessLoad[] = {
     {"flushdb", int(DisklessLoad::swapdb) + 1},            // Redis
     {"flush-before-load", int(DisklessLoad::swapdb) + 2},  // Valkey
 };
-constexpr ChoiceName kModules[] = {{"none", 0}, {kReplicaModules[0], 1}, {kReplicaModules[1], 2}};
+constexpr ChoiceName kModules[] = {
+    {"none", 0}, {kReplicaModules[0], 1}, {kReplicaModules[1], 2}, {kReplicaModules[2], 4}};
 constexpr ChoiceName kAckModes[] = {
     {"async", int(AckMode::async)},
     {"quorum", int(AckMode::quorum)},
@@ -108,10 +109,6 @@ constexpr Setting kTable[] = {
      .kind = boolean<In<&Replication::ignore_maxmemory>>(),
      .summary = "Lets a replica keep all keys of its primary, regardless of `maxmemory`. With "
                 "`no`, the replica evicts keys on its own."},
-    {.name = "replicas-have-json",
-     .kind = boolean<In<&Replication::replicas_have_json>>(),
-     .summary = "Declares that all replicas that run Redis or Valkey have a JSON module, so that "
-                "they may follow while documents exist. Valkey also needs `rdb-format valkey`."},
     {.name = "replicas-have-modules",
      .kind = Choice{.get = [](const Settings& s) { return s.replication.replica_modules; },
                     .set = [](Settings& s, int bits) { s.replication.replica_modules = bits; },

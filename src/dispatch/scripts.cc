@@ -259,8 +259,7 @@ Result<> Scripts::run(Call& call) {
                                   .name = program->name,
                                   .keys = call.words.subspan(3, keys),
                                   .arguments = call.words.subspan(3 + keys),
-                                  .bytes_max = context.script_bytes_max,
-                                  .has_legacy_results = context.lua_legacy_results},
+                                  .bytes_max = context.script_bytes_max},
                                  call.reply);
   end();
   if (!is_part)

@@ -14,7 +14,7 @@ std::string key_of_namesake(const Function& function) { return "NAMESAKE " + fun
 
 }  // namespace
 
-bool Library::may_need_legacy_results() const {
+bool Library::may_differ_in_luajit() const {
   constexpr Bytes kNames[] = {"cjson", "cmsgpack", "format", ".rep", ":rep", "math.log"};
   return std::ranges::any_of(kNames, [this](Bytes each) { return text.contains(each); });
 }

@@ -24,8 +24,8 @@ struct Library {
   std::string failure = {};  // why it is disabled
 
   bool is_disabled() const { return functions.empty(); }
-  // Returns false if the code names none of the functions that libraries/legacy.h concerns.
-  bool may_need_legacy_results() const;
+  // Returns whether the code names a function whose results differ between LuaJIT and Lua 5.1.
+  bool may_differ_in_luajit() const;
   // Returns the message about a disabled library, for the log and for errors.
   std::string warning() const;
 };

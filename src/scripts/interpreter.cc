@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "data/encodings/allocation_class.h"
-#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/libraries.h"
 #include "scripts/loading.h"
 #include "scripts/sandbox.h"
@@ -146,8 +145,6 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
   CHECK(lua_gettop(lua_) == kSandboxEnd);
   state_.protocol = resp::Protocol::resp2;
   run_bytes_max_ = std::min(bytes_max_, run.bytes_max);
-  if (std::exchange(has_legacy_results_, run.has_legacy_results) != run.has_legacy_results)
-    set_legacy_results(lua_, run.has_legacy_results);
   int status = 0;
   if (run.is_function) {
     lua_rawgeti(lua_, LUA_REGISTRYINDEX, run.reference);

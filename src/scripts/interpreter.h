@@ -56,7 +56,6 @@ class Interpreter {
     std::span<const Bytes> keys;
     std::span<const Bytes> arguments;
     std::size_t bytes_max = SIZE_MAX;  // lowers the limit of the interpreter
-    bool has_legacy_results = false;   // see libraries/legacy.h
   };
   struct Outcome {
     bool has_failed = false;
@@ -90,7 +89,6 @@ class Interpreter {
   const std::size_t bytes_max_;
   std::size_t run_bytes_max_ = bytes_max_;
   std::size_t collected_above_ = kCollectedMin;  // clean_up() collects above this size
-  bool has_legacy_results_ = false;
   lua_State* lua_ = nullptr;
 };
 

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "scripts/control_flow.h"
 #include "scripts/libraries/bounded.h"
-#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/libraries.h"
 #include "scripts/loading.h"
 #include "scripts/run_state.h"
@@ -276,7 +275,6 @@ void Builder::clear_first_globals() {
 }
 
 void Builder::set_libraries() {
-  set_legacy_results(lua_, false);
   const auto set = [&](const char* name) {
     push_protected();
     lua_setfield(lua_, kGlobals, name);
@@ -289,7 +287,6 @@ void Builder::set_libraries() {
   lua_getglobal(lua_, "string");
   replace_search(lua_);
   replace("rep", repeat_string);
-  replace("format", format_string);
   set("string");
   lua_getglobal(lua_, "table");
   replace("insert", change_table<insert_element>);
@@ -300,7 +297,6 @@ void Builder::set_libraries() {
   set("table");
   lua_getglobal(lua_, "math");
   replace_random(lua_, state_of(lua_).random_sequence);
-  replace("log", take_logarithm);
   set("math");
   lua_newtable(lua_);
   lua_pushcfunction(lua_, clock_seconds);

@@ -126,10 +126,9 @@ Result<Bytes> RdbReader::string(std::string& scratch) {
 Result<Bytes> RdbReader::unpack(Bytes packed, std::uint64_t text_bytes,
                                 std::string& scratch) const {
   bool whole = false;
-  // libstdc++ 12 passes the grown capacity as the size, which may be more than was asked for.
-  scratch.resize_and_overwrite(text_bytes, [&](char* to, std::size_t) {
-    whole = unpack_lzf(packed, {to, text_bytes});
-    return whole ? text_bytes : 0;
+  scratch.resize_and_overwrite(text_bytes, [&](char* to, std::size_t size) {
+    whole = unpack_lzf(packed, {to, size});
+    return whole ? size : 0;
   });
   if (!whole) return corrupt("a string cannot be decompressed with LZF");
   return Bytes(scratch);

@@ -117,10 +117,11 @@ class Entry {
                                    std::memory_order_relaxed);
   }
 
-  // Collections: what the type's handle class works on.
+  // Collections: what the type's handle class works on. Requires: the entry is not a stub, whose
+  // place on disk would be taken for a pointer.
   values::Body& body() { return const_cast<values::Body&>(std::as_const(*this).body()); }
   const values::Body& body() const {
-    DCHECK(!is_cold());
+    CHECK(!is_cold());
     return *reinterpret_cast<const values::Body*>(payload());
   }
 

@@ -98,7 +98,7 @@ bool Replicas::can_hold(const Feed& feed, replication::Extension extension) cons
   if (profile.capa_history) return false;
   if (const Bytes module = replication::module_of(extension); !module.empty())
     return profile.version.empty() && config::replicas_have_module(settings, module);
-  return extension == replication::kDocuments && settings.replication.replicas_have_json &&
+  return extension == replication::kDocuments && config::replicas_have_module(settings, "json") &&
          (profile.version.empty() || settings.persistence.rdb_format == config::RdbFormat::valkey);
 }
 

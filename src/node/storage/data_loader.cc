@@ -57,13 +57,12 @@ void DataLoader::report(Logger& logger) const {
 }
 
 void warn_of_changed_results(Node& node) {
-  if (node.settings().limits.lua_legacy_results) return;
   for (const auto& [name, library] : node.shared().functions.all())
-    if (library->may_need_legacy_results())
+    if (library->may_differ_in_luajit())
       node.logger().warning(
           "The library '{}' comes from a version that ran scripts in LuaJIT. Functions such as "
           "cjson.encode and string.format now return what they do in Redis. If your data depend on "
-          "their earlier results, set lua-legacy-results to yes before clients call the library.",
+          "their earlier results, correct the library before clients call it (see the changelog).",
           name);
 }
 

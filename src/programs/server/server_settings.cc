@@ -74,7 +74,6 @@ void Server::apply_limits() {
     context.limits.table_secret = keyspace_.secret();
     context.time_series = s.time_series;
     context.rdb_format = s.persistence.rdb_format;
-    context.lua_legacy_results = s.limits.lua_legacy_results;
     context.expiry_deletion = s.memory.lazy_expire ? "UNLINK" : "DEL";
     context.own_deletion = s.memory.lazy_server_del ? "UNLINK" : "DEL";
   }

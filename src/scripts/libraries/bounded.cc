@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/text.h"
 
 namespace banyan::scripts {
@@ -70,18 +69,15 @@ int repeat_string(lua_State* lua) {
   std::size_t size = 0;
   const char* const piece = luaL_checklstring(lua, 1, &size);
   const auto count = static_cast<std::size_t>(std::max<std::int64_t>(int_argument(lua, 2), 0));
-  std::size_t gap = 0;
-  const char* const separator =
-      lua_isnoneornil(lua, 3) || !has_legacy_results(lua) ? "" : luaL_checklstring(lua, 3, &gap);
   Text text(lua);
   if (count == 0) return text.result();
-  text.check_fits(size + gap);  // so that the product cannot overflow
-  const std::size_t total = (size + gap) * count;
+  text.check_fits(size);  // so that the product cannot overflow
+  const std::size_t total = size * count;
   char* const to = text.space(total);
-  std::copy_n(separator, gap, std::copy_n(piece, size, to));
-  for (std::size_t done = size + gap; done < total; done *= 2)
+  std::copy_n(piece, size, to);
+  for (std::size_t done = size; done < total; done *= 2)
     std::copy_n(to, std::min(done, total - done), to + done);
-  text.added(total - gap);
+  text.added(total);
   return text.result();
 }
 

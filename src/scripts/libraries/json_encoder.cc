@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/number.h"
-#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/plain_bytes.h"
 
 namespace banyan::scripts {
@@ -116,7 +115,7 @@ void JsonEncoder::array(int length) {
 void JsonEncoder::object() {
   text_.add('{');
   bool is_first = true;
-  visit_for_encoding(lua_, [&] {
+  for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) {
     if (!std::exchange(is_first, false)) text_.add(',');
     if (const int type = lua_type(lua_, -2); type == LUA_TNUMBER) {
       text_.add('"');
@@ -129,7 +128,7 @@ void JsonEncoder::object() {
     }
     text_.add(':');
     value();
-  });
+  }
   text_.add('}');
 }
 

@@ -3,7 +3,6 @@
 #include <cmath>
 #include <limits>
 
-#include "scripts/libraries/legacy.h"
 #include "scripts/libraries/libraries.h"
 #include "scripts/libraries/text.h"
 
@@ -166,12 +165,12 @@ class MessagePacker {
     } else {
       count(size, Tag::map16, Tag::map32);
     }
-    visit_for_encoding(lua_, [this] {
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) {
       lua_pushvalue(lua_, -2);
       value();
       lua_pop(lua_, 1);
       value();
-    });
+    }
   }
 
   lua_State* lua_;
