@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cmath>
 
@@ -20,39 +22,43 @@ void append_hex_digits(std::string& out, char c) {
   out += kDigits[byte & 0xfU];
 }
 
-// Returns how many bytes at the beginning of `text` can be copied into a string as they are.
-std::size_t plain_size(Bytes text) {
-  std::size_t size = 0;
-  while (size < text.size()) {
-    const auto byte = static_cast<unsigned char>(text[size]);
-    if (byte < ' ' || byte == '"' || byte == '\\') break;
-    const std::size_t character = byte < 0x80 ? 1 : character_size(text.substr(size));
-    if (character == 0) break;
-    size += character;
-  }
-  return size;
-}
+bool needs_escape(char c) { return static_cast<unsigned char>(c) < ' ' || c == '"' || c == '\\'; }
+
+bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
 
 void append_escape(std::string& out, char c) {
   if (c == '"' || c == '\\') {
     out += '\\';
     out += c;
-  } else if (static_cast<unsigned char>(c) < ' ') {
+  } else {
     out += "\\u00";
     append_hex_digits(out, c);
-  } else {
-    out += "\\ufffd";
+  }
+}
+
+// Each byte that belongs to no character becomes U+FFFD.
+void append_repaired(std::string& out, Bytes text) {
+  while (!text.empty()) {
+    const int announced = std::countl_one(static_cast<unsigned char>(text[0]));
+    const Bytes character = text.substr(0, static_cast<std::size_t>(std::max(announced, 1)));
+    const bool is_valid = is_ascii(text[0]) || is_utf8(character);
+    out += is_valid ? character : "\\ufffd";
+    text.remove_prefix(is_valid ? character.size() : 1);
   }
 }
 
 void append_string(std::string& out, Bytes text) {
   out += '"';
   while (true) {
-    const std::size_t size = plain_size(text);
-    out += text.substr(0, size);
-    if (size == text.size()) break;
-    append_escape(out, text[size]);
-    text.remove_prefix(size + 1);
+    const Bytes run(text.begin(), std::ranges::find_if(text, needs_escape));
+    if (std::ranges::all_of(run, is_ascii) || is_utf8(run)) {
+      out += run;
+    } else {
+      append_repaired(out, run);
+    }
+    if (run.size() == text.size()) break;
+    append_escape(out, text[run.size()]);
+    text.remove_prefix(run.size() + 1);
   }
   out += '"';
 }
