@@ -1,7 +1,9 @@
 #include "base/text_file.h"
 
+#include <fmt/core.h>
+#include <iconv.h>
+
 #include <algorithm>
-#include <optional>
 
 #include "base/rewrite_in_place.h"
 
@@ -10,52 +12,21 @@ namespace {
 
 constexpr Bytes kMark = "\xef\xbb\xbf";  // U+FEFF in UTF-8
 
-enum class ByteOrder : std::uint8_t { little, big };
-
-// Without a mark it is told by its zeros: every second byte of plain English.
-std::optional<ByteOrder> order_of_utf16(Bytes text) {
-  if (text.starts_with("\xff\xfe")) return ByteOrder::little;
-  if (text.starts_with("\xfe\xff")) return ByteOrder::big;
-  if (text.size() < 4) return std::nullopt;
-  if (text[0] != 0 && text[1] == 0 && text[2] != 0 && text[3] == 0) return ByteOrder::little;
-  if (text[0] == 0 && text[1] != 0 && text[2] == 0 && text[3] != 0) return ByteOrder::big;
-  return std::nullopt;
-}
-
-void append_utf8(std::string& out, std::uint32_t code) {
-  const auto add = [&](std::uint32_t byte) { out += static_cast<char>(byte); };
-  if (code < 0x80) return add(code);
-  if (code < 0x800) {
-    add(0xc0 | code >> 6);
-  } else if (code < 0x10000) {
-    add(0xe0 | code >> 12);
-    add(0x80 | (code >> 6 & 0x3f));
-  } else {
-    add(0xf0 | code >> 18);
-    add(0x80 | (code >> 12 & 0x3f));
-    add(0x80 | (code >> 6 & 0x3f));
-  }
-  add(0x80 | (code & 0x3f));
-}
-
-std::string from_utf16(Bytes text, ByteOrder order) {
-  const auto unit = [&](std::size_t at) -> std::uint32_t {
-    const auto first = static_cast<unsigned char>(text[at]);
-    const auto second = static_cast<unsigned char>(text[at + 1]);
-    return order == ByteOrder::little ? first | second << 8U : first << 8U | second;
-  };
-  std::string out;
-  for (std::size_t at = 0; at + 1 < text.size(); at += 2) {
-    std::uint32_t code = unit(at);
-    const bool is_pair = code >= 0xd800 && code < 0xdc00 && at + 3 < text.size() &&
-                         unit(at + 2) >= 0xdc00 && unit(at + 2) < 0xe000;
-    if (is_pair) {
-      code = 0x10000 + ((code - 0xd800) << 10) + (unit(at + 2) - 0xdc00);
-      at += 2;
-    }
-    append_utf8(out, code);
-  }
-  return out;
+// The byte order mark at the beginning of `text` tells iconv the order.
+Result<std::string> from_utf16(std::string text) {
+  auto* const converter = iconv_open("UTF-8", "UTF-16");
+  if (converter == reinterpret_cast<iconv_t>(-1))
+    return fail("this system cannot read UTF-16; save the file as UTF-8");
+  std::string converted(2 * text.size(), '\0');
+  char *from = text.data(), *to = converted.data();
+  std::size_t unread = text.size(), room = converted.size();
+  iconv(converter, &from, &unread, &to, &room);
+  iconv_close(converter);
+  if (unread > 1)  // without_interrupted_rewrite() can leave half of the last line end
+    return fail(fmt::format("the file is not valid UTF-16 at byte {}; save it as UTF-8",
+                            text.size() - unread));
+  converted.resize(converted.size() - room);
+  return converted;
 }
 
 // Carriage returns elsewhere are blanks, as Redis reads them.
@@ -81,8 +52,12 @@ void end_lines_in_one_way(std::string& text) {
 Result<std::string> plain_text(Bytes bytes) {
   if (bytes.starts_with(Bytes("\xff\xfe\0\0", 4)) || bytes.starts_with(Bytes("\0\0\xfe\xff", 4)))
     return fail("the file is encoded in UTF-32; save it as UTF-8");
-  const auto order = order_of_utf16(bytes);
-  std::string text = order ? from_utf16(bytes, *order) : std::string(bytes);
+  if (bytes.size() >= 2 && (bytes[0] == 0) != (bytes[1] == 0))
+    return fail("the file looks like UTF-16 without a byte order mark; save it as UTF-8");
+  std::string text(bytes);
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
+    TRY(text, from_utf16(std::move(text)));
+  }
   std::erase(text, '\0');  // blocks that a power cut kept from the disk read as zeros
   std::size_t marks = 0;   // some tools add a mark to a file that already has one
   while (Bytes(text).substr(marks).starts_with(kMark)) marks += kMark.size();

@@ -7,8 +7,8 @@
 
 namespace banyan {
 
-// UTF-8 without a byte-order mark, lines that end in "\n". UTF-16 and UTF-32 are converted if they
-// begin with a mark. Carriage returns end lines where there is no other line end.
+// UTF-8 without a byte-order mark, lines that end in "\n". UTF-16 must begin with a mark, and
+// UTF-32 is refused. Carriage returns end lines where there is no other line end.
 Result<std::string> plain_text(Bytes bytes);
 
 // What write_whole_file() or a person has written to `path`. `has_bare_returns` is set if its

@@ -20,8 +20,9 @@ def timeout_of(node: Node) -> bytes:
 
 def test_any_editor_may_have_saved_the_file(nodes: Nodes):
     text = "# Größe\r\ntimeout 77\r\nsave ''\r\n"
-    for saved in (text.encode("utf-8-sig"), text.encode("utf-16"), text.encode("utf-16-be"),
-                  text.replace("\n", "").encode(), text.encode("latin-1")):
+    for saved in (text.encode("utf-8-sig"), text.encode("utf-16"),
+                  f"\ufeff{text}".encode("utf-16-be"), text.replace("\n", "").encode(),
+                  text.encode("latin-1")):
         node = node_with(nodes, saved).start()
         assert timeout_of(node) == b"77", saved
         node.call("CONFIG", "SET", "timeout", 78)

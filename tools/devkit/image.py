@@ -84,10 +84,17 @@ def add_optional_libraries(root: Path) -> None:
                 add_file(root, file)
 
 
+def add_utf16_converter(root: Path) -> None:
+    """iconv loads it for a configuration file that Windows has saved."""
+    for name in ("gconv-modules", "UTF-16.so"):
+        add_file(root, Path(f"/usr{LIBRARIES}/gconv", name))
+
+
 def fill_root(root: Path, programs: Path) -> None:
     tools = [Path(path) for path in [shutil.which("redis-cli")] if path]
     add_optional_libraries(root)  # First, so that the programs' newer libstdc++ replaces theirs.
     add_programs(root, [programs / name for name in PROGRAMS] + tools)
+    add_utf16_converter(root)
     for name, program in SECOND_NAMES.items():
         (root / "usr/bin" / name).symlink_to(program)
     if (authorities := Path("/etc/ssl/certs/ca-certificates.crt")).exists():
