@@ -59,5 +59,6 @@ if(MOLD AND CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)  # a test run links a hundred programs
 endif()
 if(BANYAN_FUZZ)
-  add_compile_options(-fsanitize=fuzzer-no-link)
+  # libFuzzer needs no more than these counters, which cost the unit tests little. The preset `fuzz` also traces comparisons.
+  add_compile_options(-fsanitize-coverage=inline-8bit-counters,pc-table)
 endif()

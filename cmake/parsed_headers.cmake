@@ -1,6 +1,6 @@
 # Headers of others that most of our files include are parsed once for each build, not once for each unit. No header with
-# code of ours belongs here, because a change to it would rebuild everything. A file still includes what it uses: the presets
-# `lint` and `fuzz` do without parsed headers.
+# code of ours belongs here, because a change to it would rebuild everything. A file still includes what it uses: the preset
+# `lint` does without parsed headers.
 
 # banyan_parse_headers(name headers...)
 function(banyan_parse_headers name)
@@ -76,9 +76,6 @@ function(banyan_use_test_headers name folder)
 endfunction()
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/compiled_format.h)  # for its sum
-if(BANYAN_FUZZ)
-  set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
-endif()
 set(common <algorithm> <array> <atomic> <bit> <chrono> <cmath> <cstdint> <cstring> <deque> <expected> <functional>
   <limits> <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <unordered_map> <utility> <variant>
   <vector> <base/compiled_format.h>)

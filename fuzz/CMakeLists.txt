@@ -1,4 +1,4 @@
-# Fuzz targets: fuzz/<name>_fuzz.cc, built with libFuzzer by the fuzz preset. Each states a property.
+# Fuzz targets: fuzz/<name>_fuzz.cc, built with libFuzzer by the presets asan and fuzz. Each states a property.
 #   build/fuzz/bin/<name>_fuzz -max_total_time=120 /tmp/corpus fuzz/corpus/<folder>
 if(NOT BANYAN_FUZZ)
   return()
@@ -7,7 +7,7 @@ endif()
 # banyan_fuzz(name libs...)
 function(banyan_fuzz name)
   add_executable(${name}_fuzz ${name}_fuzz.cc)
-  target_compile_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
+  banyan_reuse_headers(${name}_fuzz banyan_unwinding_headers)
   target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
   target_link_libraries(${name}_fuzz ${ARGN})
 endfunction()

@@ -17,12 +17,14 @@ import traceback
 from collections.abc import Callable
 from contextlib import nullcontext
 from dataclasses import asdict
+from functools import cache, partial
 from pathlib import Path
+from types import ModuleType
 
 TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
-from devkit import crashes, durations, process_tests
+from devkit import crashes, durations, forks, process_tests
 from devkit.common import DevError, Tally
 from devkit.schedule import Schedule, total_of
 from lib import own_disk, own_network, uses
@@ -49,13 +51,24 @@ def describe(files: list[Path]) -> list[process_tests.ProcessTest]:
     return found
 
 
-def run_one(path: Path, name: str) -> int:
+@cache
+def module_of(path: Path) -> ModuleType:
+    return load(path)
+
+
+def prepare(path: str, name: str) -> forks.Work:
+    """In the fork server, so that a file is loaded once for all its tests."""
+    try:
+        return partial(run_one, Path(path), getattr(module_of(Path(path)), name))
+    except Exception:  # the file was edited during the run; the child fails in the same way
+        return lambda: run_one(Path(path), getattr(load(Path(path)), name))
+
+
+def run_one(path: Path, test: Callable[[Nodes], None]) -> int:
     """In the child: runs one test here and now."""
     if not path.stem.endswith("_proof"):  # proofs install packages
         own_network.enter()
-    crashes.watch_children()
     nodes = Nodes()
-    test = getattr(load(path), name)
     needs_disk = path.parent.name in ON_DISK or hasattr(test, "needs_disk")
     with nullcontext() if needs_disk else own_disk.in_memory(nodes.folder):
         return run_with(nodes, test)
@@ -109,16 +122,17 @@ def main() -> int:
                            help="hold tests and servers up at random, for up to so long each time")
     arguments.add_argument("--list", action="store_true", help="print the names and stop")
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
-    arguments.add_argument("--one", help=argparse.SUPPRESS)
+    arguments.add_argument("--serve", action="store_true", help=argparse.SUPPRESS)
     arguments.add_argument("--describe", action="store_true", help=argparse.SUPPRESS)
     options = arguments.parse_args()
     if options.server:
         os.environ["BANYAN_SERVER"] = str(Path(options.server).resolve())
     if options.previous:
         os.environ["BANYAN_PREVIOUS"] = str(options.previous.resolve())
-    if options.one:
-        path, name = options.one.split("::")
-        return run_one(Path(path), name)
+    if options.serve:
+        crashes.watch_children()
+        forks.serve(prepare)
+        return 0
     if options.describe:
         print(json.dumps([asdict(test) for test in describe(options.files)]))
         return 0

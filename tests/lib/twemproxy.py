@@ -1,6 +1,5 @@
 """Twemproxy (Debian's nutcracker) and banyan-proxy in its place, each with the same file but for
 the ports on which they listen."""
-import atexit
 import json
 import re
 import shutil
@@ -31,7 +30,6 @@ class Twemproxy:
             [program, "-c", self.file, "-a", "127.0.0.1", "-s", str(self.statistics_port),
              "-i", "100", "-o", self.log_path, *options], cwd=folder, stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        atexit.register(self.close)  # also of a test that fails
         for port in self.ports.values():
             wait_until(lambda port=port: self._listens(port), f"{program} listens on port {port}")
 

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from . import arm, packages, toolchain
-from .common import BUILD, CPUS, ROOT, DevError, Progress, Tally, run, say
+from .common import BUILD, CPUS, ROOT, DevError, Progress, Tally, reap, run, say
 from .schedule import Job
 
 PRESETS = ROOT / "CMakePresets.json"
@@ -33,8 +33,9 @@ def configure(preset: str) -> None:
     made_of.write_bytes(PRESETS.read_bytes())
 
 
-def follow(words: list[str], preset: str) -> int:
-    """Runs ninja and reports its progress. The rest of its output is shown only after a failure."""
+def follow(words: list[str], preset: str) -> tuple[int, float]:
+    """Runs ninja and reports its progress. The rest of its output is shown only after a failure.
+    Returns the exit code and the processor time."""
     progress, said = Progress(), []
     with subprocess.Popen(words, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, errors="replace",
@@ -44,18 +45,23 @@ def follow(words: list[str], preset: str) -> int:
                 progress.report(f"building {preset}, {line.partition(':')[0]}")
             else:
                 said.append(line)
+        ninja.returncode, cpu_seconds = reap(ninja.pid)
     if ninja.returncode != 0:
         say("".join(said)[-8000:])
-    return ninja.returncode
+    return ninja.returncode, cpu_seconds
 
 
-def build(preset: str, targets: list[str] | None = None, is_quiet: bool = False) -> None:
-    """Builds the targets, or everything, of one preset."""
+def build(preset: str, targets: list[str] | None = None, is_quiet: bool = False) -> float:
+    """Builds the targets, or everything, of one preset. Returns the processor time, which is
+    measured only if ninja does not write to a terminal."""
     configure(preset)
     words = ["flock", f"build/{preset}/{LOCK}", "nice", "ninja", f"-j{CPUS}", "-C",
              f"build/{preset}", *(targets or [])]
-    if (follow(words, preset) if is_quiet or not sys.stdout.isatty() else run(words)) != 0:
+    is_shown = sys.stdout.isatty() and not is_quiet
+    code, cpu_seconds = (run(words), 0.0) if is_shown else follow(words, preset)
+    if code != 0:
         raise DevError(f"the {preset} build failed")
+    return cpu_seconds
 
 
 def job_name(preset: str, group: str) -> str:
@@ -65,8 +71,7 @@ def job_name(preset: str, group: str) -> str:
 def job(preset: str, group: str, targets: list[str]) -> Job:
     """Builds a group of targets, for the jobs that name it in their `after`."""
     def work() -> Tally:
-        build(preset, targets, is_quiet=True)
-        return Tally()
+        return Tally(cpu_seconds=build(preset, targets, is_quiet=True))
     return Job(job_name(preset, group), work, f"build:{preset}", cpus=CPUS,
                command=f"./dev build {preset}")
 

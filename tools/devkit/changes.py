@@ -8,7 +8,7 @@ from . import common
 from .common import CACHE, DevError, git
 
 UPSTREAMS = ("@{upstream}", "origin/main", "main")
-PASSED = CACHE / "passed"  # an empty file for each commit that has passed ./dev test --full
+PASSED = CACHE / "passed"  # an empty file for each commit that has passed --rest or --full
 # Where neither git nor that record tells which commits are new, the newest one is, with those of
 # the hours before it. Continuous integration on a new machine is in that position.
 RECENT_HOURS = 3
@@ -79,8 +79,8 @@ def unpushed() -> Change:
 
 
 def unverified() -> Change:
-    """For the linter, the thread sanitizer and the fuzzers: what continuous integration has not
-    seen before."""
+    """For the linter, the sanitizers and the fuzzers: what continuous integration has not seen
+    before."""
     if not (head := git("rev-parse", "HEAD")):
         raise DevError("this is not a git repository with a commit")
     pushed = last_pushed()

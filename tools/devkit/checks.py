@@ -11,7 +11,7 @@ from . import builds, changes, lint, pages
 from .common import CPUS, ROOT, DevError, Tally, run, say, tracked_files, verdict
 from .schedule import Job, Lane, Schedule, total_of
 
-CLANG_FORMAT = "clang-format-16"
+CLANG_FORMAT = "clang-format-22"
 
 
 def cpp_files() -> list:
@@ -84,16 +84,18 @@ def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ..
                 lane=Lane.waiting if name == "tools" else Lane.computing,
                 guess_s=100 if name == "headers" else 10, command=f"./dev check {name}")
             for name in names if name in CHECKS]
-    files = None if changed is None else lint.cpp_files(changed)
-    for name, reader in lint.READERS.items():
-        jobs += lint.jobs_for(files, reader) if name in names else []
+    if lint.TIDY.name in names:
+        jobs += lint.jobs_for(None if changed is None else lint.cpp_files(changed))
+    if lint.PORTABLE.name in names:  # few runs have it, so it cannot rely on an earlier one
+        jobs += lint.jobs_for(None, lint.PORTABLE)
     return jobs
 
 
 def check_command(words: list[str]) -> int:
     if unknown := set(words) - set(NAMES):
         raise DevError(f"no check {' '.join(sorted(unknown))}; there are {', '.join(NAMES)}")
-    names, change = words or NAMES, changes.unverified()
+    names = words or [name for name in NAMES if name != lint.PORTABLE.name]
+    change = changes.unverified()
     jobs = [builds.job(pages.PRESET, "renderer", [pages.RENDERER])] if "pages" in names else []
     jobs += check_jobs(names, change.files, tuple(job.name for job in jobs))
     total = total_of(Schedule(jobs, {}).run())

@@ -10,9 +10,10 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
+from typing import IO
 
 from . import crashes
 
@@ -152,18 +153,31 @@ def watch(args: list, limit_s: float, env: dict[str, str] | None = None) -> Ende
     with tempfile.TemporaryFile() as output:
         child = subprocess.Popen([str(arg) for arg in args], cwd=ROOT, env=env, process_group=0,
                                  stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
-        _children.add(child.pid)
-        is_late = not _ends_in_time(child.pid, limit_s)
-        if is_late:
-            os.kill(child.pid, signal.SIGTERM)
-            _ends_within(child.pid, GRACE_S)
-        os.killpg(child.pid, signal.SIGKILL)  # the child is not reaped yet: the number is still its
-        _children.discard(child.pid)
-        _, status, usage = os.wait4(child.pid, 0)
-        child.returncode = TIMED_OUT if is_late else os.waitstatus_to_exitcode(status)
-        output.seek(0)
-        text = (f"no end after {limit_s:g} s\n" if is_late else "") + text_of(output.read())
-    return Ended(child.returncode, text, usage.ru_utime + usage.ru_stime)
+        ended = watch_group(child.pid, limit_s, output, lambda: reap(child.pid))
+    child.returncode = ended.code
+    return ended
+
+
+def reap(pid: int) -> tuple[int, float]:
+    """The exit code of a child, and the processor time of it and of all that it has waited for."""
+    _, status, usage = os.wait4(pid, 0)
+    return os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime
+
+
+def watch_group(pid: int, limit_s: float, output: IO[bytes],
+                reap_it: Callable[[], tuple[int, float]]) -> Ended:
+    """The work of watch(), for a process that already leads a group and writes to `output`."""
+    _children.add(pid)
+    is_late = not _ends_in_time(pid, limit_s)
+    if is_late:
+        os.kill(pid, signal.SIGTERM)
+        _ends_within(pid, GRACE_S)
+    os.killpg(pid, signal.SIGKILL)  # the process is not reaped yet: the number is still its
+    _children.discard(pid)
+    code, cpu_seconds = reap_it()
+    output.seek(0)
+    text = (f"no end after {limit_s:g} s\n" if is_late else "") + text_of(output.read())
+    return Ended(TIMED_OUT if is_late else code, text, cpu_seconds)
 
 
 def _ends_in_time(pid: int, limit_s: float) -> bool:

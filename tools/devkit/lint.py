@@ -1,6 +1,6 @@
 """The linters: clang-tidy, flake8 and mypy. ./dev check and ./dev test run clang-tidy on new and
-changed code, ./dev lint on everything. They also let a new GCC for ARM parse the same files, which
-finds most of what would break the build on other platforms.
+changed code, ./dev lint on everything. ./dev test --full also lets a GCC for ARM parse all files,
+which finds most of what would break the build on other platforms.
 
 Most of clang-tidy's time goes into headers, so it reads the wanted files of each batch
 (cmake/batches.cmake) together. The user's cache folder remembers the files that were fine; a file
@@ -19,10 +19,11 @@ from pathlib import Path
 from cpp_text import without_prose
 
 from . import builds, graph, peers
-from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict
+from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict, watch
 from .schedule import Job, Schedule
 
 CLANG_TIDY = "clang-tidy-22"
+LIMIT_S = 1800  # for one unit; only to end what hangs
 MARKS = CACHE / "lint"
 CROSS_COMPILER = "cross-compiler"  # of peers.PACKAGES
 
@@ -138,12 +139,15 @@ def read(reader: Reader, unit: Unit, sources: list[Path]) -> Tally:
             batch.write(unit.text_with(sources))
             batch.flush()
         file = batch.name if unit.is_batch() else str(unit.path)
-        is_fine = run(reader.command(file, unit.options), quiet=True) == 0
-    if is_fine:
+        ended = watch(reader.command(file, unit.options), LIMIT_S)
+    if ended.code == 0:
         MARKS.mkdir(parents=True, exist_ok=True)
         for path in marks:
             path.touch()
-    return verdict(part, True) if is_fine else failure(f"{part} {sources[0].relative_to(ROOT)}")
+    tally = failure(f"{part} {sources[0].relative_to(ROOT)}", ended.output[-8000:]) if ended.code \
+        else verdict(part, True)
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
 
 
 def jobs_for(files: list[Path] | None, reader: Reader = TIDY) -> list[Job]:

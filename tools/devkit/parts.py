@@ -187,12 +187,25 @@ def unit_part(kind: str, program: str) -> Part:
     return Part(name, jobs, program)
 
 
+def run_fuzzer(name: str, target: str, size: Size) -> Tally:
+    """The kept corpus and a fixed number of mutations of it, the same ones each time. libFuzzer
+    adds what it learns to the first folder, which is thrown away."""
+    with tempfile.TemporaryDirectory(prefix="banyan-fuzz-") as folder:
+        words = programs.fuzzer_words("asan", target,
+                                      [folder, "-seed=1", "-runs=20000", "-max_total_time=30"])
+        ended = watch([*sanitizer_prefix(), *words], UNIT_LIMIT_S, os.environ | size.environment())
+    tally = failure(name, ended.output[-8000:]) if ended.code else Tally(passed=1)
+    tally.tests[name] = 0
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
+
+
 def fuzz_part(target: str) -> Part:
     name, program = f"fuzz:{target}", f"{target}_fuzz"
 
-    def jobs(_: Size, needs: Builds) -> list[Job]:
-        return [Job(name, lambda: verdict(name, programs.fuzz_briefly(target) == 0),
-                    lane=Lane.waiting, after=needs.need("fuzz", "targets", [program]))]
+    def jobs(size: Size, needs: Builds) -> list[Job]:
+        return [Job(name, partial(run_fuzzer, name, target, size), lane=Lane.waiting,
+                    after=needs.need("asan", "fuzzers", [program]))]
     return Part(name, jobs, program)
 
 

@@ -4,12 +4,14 @@ import json
 import os
 import subprocess
 import sys
+import threading
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 from . import peers
-from .common import CACHE, ROOT, DevError, Stopwatch, Tally, count_crash, failure, watch
+from .common import CACHE, ROOT, DevError, Stopwatch, Tally, count_crash, failure
+from .forks import ForkServer
 from .schedule import LEAST_SHARE, Job, Lane
 
 RUNNER = ROOT / "tests/run.py"
@@ -19,9 +21,11 @@ PATIENCE = 3
 # The browser keeps a processor busy. Nobody waits for its processes, so their time is missing from
 # the measured time of a test.
 BROWSER = "chromium-headless-shell"
-# Each test is a new interpreter. Compiling our libraries anew would be half of a short test's time.
+# Many tests start ./dev or a script of ours, which would otherwise compile our libraries anew.
 PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
           "PYTHONPYCACHEPREFIX": str(CACHE / "python")}
+_servers: dict[frozenset[tuple[str, str]], ForkServer] = {}
+_servers_lock = threading.Lock()
 
 
 @dataclass(frozen=True)
@@ -48,19 +52,28 @@ def discover(files: list[Path], wanted: str = "") -> list[ProcessTest]:
     if not files:
         return []
     done = subprocess.run([sys.executable, RUNNER, "--describe", *files], capture_output=True,
-                          text=True)
+                          text=True, env=os.environ | PYTHON)
     if done.returncode != 0:
         raise DevError(f"the tests cannot be imported:\n{done.stderr[-3000:]}")
     tests = [ProcessTest(**each) for each in json.loads(done.stdout)]
     return [test for test in tests if wanted in test.title]
 
 
+def fork_server(env: dict[str, str]) -> ForkServer:
+    """There is one for each environment, because tests read variables while they are imported."""
+    key = frozenset(env.items())
+    with _servers_lock:
+        if key not in _servers:
+            _servers[key] = ForkServer([sys.executable, str(RUNNER), "--serve"], env)
+        return _servers[key]
+
+
 def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
     if lacking := [peer for peer in test.peers if not peers.provide(peer)]:
         return Tally(skipped=1, remarks=[peers.how_to_get(lacking[0])])
     stopwatch = Stopwatch()
-    ended = watch([sys.executable, RUNNER, "--one", f"{test.path}::{test.name}"],
-                  test.limit_s * PATIENCE, os.environ | env | PYTHON)
+    ended = fork_server(os.environ | env | PYTHON).watch([test.path, test.name],
+                                                         test.limit_s * PATIENCE)
     if ended.code == SKIPPED and not test.peers:
         tally = Tally(skipped=1, remarks=[ended.output.strip()])
     elif ended.code == SKIPPED:

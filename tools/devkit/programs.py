@@ -121,17 +121,11 @@ def fuzz_one(target: str, minutes: float, jobs: int = 1) -> int:
     grown.mkdir(parents=True, exist_ok=True)
     say(f"fuzz {target}: {minutes:g} min, corpus in {grown.relative_to(ROOT)}")
     how = [f"-fork={jobs}"] if jobs > 1 else []
-    return run_fuzzer(target, [grown, f"-max_total_time={int(minutes * 60)}", *how])
+    return run(fuzzer_words("fuzz", target, [grown, f"-max_total_time={int(minutes * 60)}", *how]),
+               quiet=True)
 
 
-def fuzz_briefly(target: str) -> int:
-    """The kept corpus and a fixed number of mutations of it, the same ones each time. libFuzzer
-    adds what it learns to the first folder: that one is thrown away."""
-    with tempfile.TemporaryDirectory(prefix="banyan-fuzz-") as folder:
-        return run_fuzzer(target, [folder, "-seed=1", "-runs=20000", "-max_total_time=30"])
-
-
-def run_fuzzer(target: str, words: list) -> int:
+def fuzzer_words(preset: str, target: str, words: list) -> list:
     """The corpus that the repository keeps is fuzz/corpus/TARGET, or that of its first word:
     fuzz/corpus/resp for resp_request."""
     found = BUILD / "fuzz/found"
@@ -139,10 +133,9 @@ def run_fuzzer(target: str, words: list) -> int:
     kept = [ROOT / "fuzz/corpus" / name for name in (target, target.split("_")[0])]
     dictionary = ROOT / f"fuzz/{target}.dict"
     corpora = [path for path in kept if path.is_dir()]
-    program = BUILD / "fuzz/bin" / f"{target}_fuzz"
-    return run([program, *words, *corpora,
-                f"-artifact_prefix={found}/{target}-", "-rss_limit_mb=2048", "-timeout=10",
-                *([f"-dict={dictionary}"] if dictionary.exists() else [])], quiet=True)
+    return [BUILD / preset / "bin" / f"{target}_fuzz", *words, *corpora,
+            f"-artifact_prefix={found}/{target}-", "-rss_limit_mb=2048", "-timeout=10",
+            *([f"-dict={dictionary}"] if dictionary.exists() else [])]
 
 
 def bench_programs() -> list[str]:

@@ -157,8 +157,9 @@ def run_job(job: Job) -> Outcome:
     ran, skipped = tally.passed + tally.failed, tally.skipped
     verdict = "FAIL" if tally.failed else "skip" if skipped and not ran else "ok"
     counts = f" {tally.line()}" if ran + skipped > 1 else ""
+    took = f"{watch}, processor {tally.cpu_seconds:.1f} s" if tally.cpu_seconds else watch
     if verdict == "skip" and tally.remarks:
         say(f"skip  {job.name}: {' '.join(tally.remarks)}")
     else:
-        say("\n".join([f"{verdict:<5} {job.name}{counts} ({watch})", *tally.remarks]))
+        say("\n".join([f"{verdict:<5} {job.name}{counts} ({took})", *tally.remarks]))
     return Outcome(job, tally, Duration(watch.seconds(), tally.cpu_seconds))

@@ -14,6 +14,9 @@ ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs", "arm-", "newes
 # The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
 # without it, and under ASan only one world, which the share of the seeds chooses.
 WORLD_TESTS = "unit:sim"
+# Each of these compiles or parses the source once more, for which continuous integration has no
+# time. asan:sim alone needs the worlds in the build `asan`.
+ONLY_IN_FULL = ("tsan:", "transcripts-tsan", "check:portable", "asan:sim")
 NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
@@ -108,34 +111,48 @@ def is_about_commands(part: Part) -> bool:
 
 
 def is_due(part: Part, impact: Impact) -> bool | None:
-    """Whether the usual run takes a part that depends on the change; None for any other part."""
+    """Whether the change concerns a part whose verdict depends on nothing but its own files; None
+    for any other part."""
     kind, _, name = part.name.partition(":")
-    if kind == "tsan":
-        return is_threaded(part) and impact.has_changed_folder_of(part.program)
-    if kind == "transcripts-tsan":
-        inside = impact.sources & graph.load().files("banyan-server") if impact.sources else set()
-        return any(has_threads(path.parent) for path in inside)
+    if kind == "asan":
+        return impact.reaches(part.program)
     if kind == "fuzz":
         return impact.reaches(part.program) or impact.has(f"fuzz/corpus/{name.split('_')[0]}",
                                                           f"fuzz/{name}.dict")
     if part.name == "check:headers":
         return bool(impact.sources) or impact.has("tools/check_headers.py")
-    if part.name in ("check:tidy", "check:portable"):
+    if part.name == "check:tidy":
         return any(path.suffix != ".inc" and path.exists() for path in impact.sources)
     return bool(impact.sources) or impact.changes_build if kind == "build" else None
 
 
+def is_in_full(part: Part) -> bool:
+    if part.name.startswith("tsan:"):
+        return is_threaded(part)
+    return part.name == WORLD_TESTS or not part.name.startswith(ONLY_IN_ALL)
+
+
+def full(candidates: list[Part]) -> Selection:
+    """Every test once."""
+    return Selection(list(filter(is_in_full, candidates)))
+
+
 def usual(candidates: list[Part], change: Change) -> Selection:
-    """Every test once, and the costly checks for what has changed."""
-    impact = Impact(change)
-    candidates = [part for part in candidates if part.name == WORLD_TESTS or
-                  not part.name.startswith(ONLY_IN_ALL)]
-    left = [part for part in candidates if is_due(part, impact) is False]
-    chosen = Selection([part for part in candidates if part not in left])
-    if left:
-        chosen.not_run.append(f"{summary(left)}, which the changes since {change.since} do not "
-                              "concern (./dev test --all runs them)")
+    """For continuous integration: what needs only the builds `checked` and `asan`. Of the unit
+    tests and fuzz targets, it takes those that contain changed code."""
+    impact, candidates = Impact(change), full(candidates).parts
+    costly = [part for part in candidates if part.name.startswith(ONLY_IN_FULL)]
+    unchanged = [part for part in candidates
+                 if part not in costly and is_due(part, impact) is False]
+    chosen = Selection([part for part in candidates if part not in costly + unchanged])
+    chosen.not_run.append(left_to_full(costly, "need builds of their own"))
+    if unchanged:
+        chosen.not_run.append(left_to_full(unchanged, f"have not changed since {change.since}"))
     return chosen
+
+
+def left_to_full(left: list[Part], reason: str) -> str:
+    return f"{summary(left)}, which {reason} (./dev test --full runs them)"
 
 
 def summary(left: list[Part]) -> str:
@@ -172,8 +189,8 @@ def may_start(test: ProcessTest, program: str) -> bool:
 
 def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
     kind = part.name.partition(":")[0]
-    if part.name == "asan:sim":
-        return impact.changes_build or impact.has("sim/")
+    if kind == "fuzz":
+        return bool(is_due(part, impact))
     if part.name in ("sim", WORLD_TESTS):
         return any(map(impact.reaches_world, parts.worlds()))
     if kind == "asan":
@@ -209,16 +226,16 @@ def affected(candidates: list[Part], change: Change) -> Selection:
                if name == "banyan-server" or not impact.reaches_only_commands_of(name)}
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
-    slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:", "check:portable")
+    slow = (*ONLY_IN_ALL, *ONLY_IN_FULL, "build:")
     chosen = Selection([part for part in candidates
                         if (part.name == WORLD_TESTS or not part.name.startswith(slow))
                         and affects_part(impact, part, reached)],
                        tests, set(filter(impact.reaches_world, parts.worlds())))
     if not impact.has(*TRANSCRIPT_FILES):  # then the replies of Redis cannot have changed
         chosen.targets = {"proxy", "banyan"} if "banyan-server" in reached else {"proxy"}
-    if due := [part for part in candidates if part.name.startswith(slow) and is_due(part, impact)]:
-        chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test "
-                              "--full runs them)")
+    if impact.sources:
+        costly = [part for part in full(candidates).parts if part.name.startswith(ONLY_IN_FULL)]
+        chosen.not_run.append(left_to_full(costly, "need builds of their own"))
     if impact.is_in_command_families:
         chosen.not_run.append("the simulations and the tests of other areas, which only use the "
                               "changed commands (./dev test --full runs them)")

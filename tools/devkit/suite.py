@@ -33,7 +33,7 @@ def parser(name: str, about: str) -> argparse.ArgumentParser:
     size.add_argument("--full", action="store_true",
                       help="every test once, with assertions, sanitizers and the linters")
     size.add_argument("--rest", action="store_true",
-                      help="--full without the process tests that the short run has")
+                      help="what continuous integration runs after the short run")
     size.add_argument("--all", action="store_true",
                       help="every sanitizer, all seeds, fuzz targets, mutants, package proofs, "
                            "ARM and the newest compilers")
@@ -99,8 +99,9 @@ def select(options: argparse.Namespace) -> Selection:
         return selection.affected(candidates, change) if count else Selection()
     if options.all or options.names or options.list:
         return Selection(candidates)
-    full = selection.usual(candidates, change)
-    return quick.rest_of(full) if options.rest else full
+    if options.rest:
+        return quick.rest_of(selection.usual(candidates, change))
+    return selection.full(candidates)
 
 
 def is_full(options: argparse.Namespace) -> bool:
@@ -148,11 +149,11 @@ def report_durations(outcomes: list[Outcome], total: Tally) -> None:
     tests = dict(total.tests)
     for each in outcomes:
         if each.duration:
-            by_part[each.job.part] = by_part.get(each.job.part, 0) + each.duration.seconds
+            by_part[each.job.part] = by_part.get(each.job.part, 0) + each.duration.cpu_seconds
             if each.job.name in tests:  # the job is one test
                 tests[each.job.name] = each.duration.seconds
     if len(by_part) > 1:
-        say(f"The slowest parts, as the sum of their jobs:\n{slowest(by_part)}")
+        say(f"The parts that took the most processor time:\n{slowest(by_part)}")
     if len(tests) > 1:
         say(f"The slowest tests:\n{slowest(tests)}")
 
@@ -217,3 +218,10 @@ def listing(chosen: Selection) -> list[str]:
         return [part.name for part in chosen.parts]
     return [part.name for part in chosen.parts if part.name not in ("processes", "interop")] + \
         sorted(chosen.process_tests)
+
+
+def durations_command(_: list[str]) -> None:
+    candidates = [*selection.full(parts.all_parts([])).parts, *quick.all_parts()]
+    names = [job.name for part in candidates if part.name != "check:portable"
+             for job in part.jobs(Size(), parts.Builds())]
+    say(f"{durations.COMMITTED.name} has the durations of {durations.commit(names)} jobs")

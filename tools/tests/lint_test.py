@@ -5,7 +5,7 @@ from unittest import mock
 from repository import Repository
 
 from devkit import lint
-from devkit.common import DevError
+from devkit.common import DevError, Ended
 
 
 class LintTest(Repository):
@@ -16,12 +16,12 @@ class LintTest(Repository):
         self.write(".clang-tidy", "Checks: '*'\n")
         self.units = []
         self.enterContext(mock.patch.object(lint, "units", lambda: self.units))
-        self.enterContext(mock.patch.object(lint, "run", self.clang_tidy))
+        self.enterContext(mock.patch.object(lint, "watch", self.clang_tidy))
         self.read = []
 
-    def clang_tidy(self, words, **_):
+    def clang_tidy(self, words, _):
         self.read.append(Path(words[words.index("--") - 1]).read_text())
-        return int("bad" in self.read[-1])
+        return Ended(int("bad" in self.read[-1]), "", 0)
 
     def batch(self, *names):
         text = "".join(f'#include "src/{name}.cc"\n' for name in names)

@@ -96,4 +96,4 @@ class ScheduleTest(unittest.TestCase):
         path.write_text('{"a": [1')
         durations.save({"a": Duration(1, 2)}, path)
         durations.save({"b": Duration(3, 4)}, path)
-        self.assertEqual(durations.load(path), {"a": Duration(1, 2), "b": Duration(3, 4)})
+        self.assertEqual(durations.read(path), {"a": Duration(1, 2), "b": Duration(3, 4)})

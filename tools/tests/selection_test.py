@@ -22,23 +22,32 @@ class SelectionTest(unittest.TestCase):
     def areas(self, chosen):
         return {self.area_of[title] for title in chosen.process_tests}
 
-    def test_the_usual_run_has_every_test_and_says_what_it_leaves_out(self):
+    def test_the_usual_run_has_every_process_test_and_says_what_it_leaves_out(self):
         chosen, names = self.choose(selection.usual)
         self.assertEqual((chosen.process_tests, chosen.worlds), (None, None))
-        self.assertLessEqual({part.name for part in self.parts if part.name.startswith("asan:")} |
-                             {"transcripts", "transcripts-asan", "processes", "interop", "sim",
-                              "differential"}, names)
-        self.assertEqual([name for name in names if "tsan" in name or "fuzz" in name], [])
-        self.assertRegex(chosen.not_run[0], r"check:tidy.* of tsan:\*.* of fuzz:\*")
+        self.assertLessEqual({"transcripts", "transcripts-asan", "processes", "interop", "sim",
+                              "unit:sim", "differential"}, names)
+        self.assertFalse([name for name in names if name.startswith(("asan:", "tsan:", "fuzz:"))])
+        self.assertRegex(chosen.not_run[0], r"check:portable, asan:sim, \d+ of tsan:\*.*--full")
+        self.assertRegex(chosen.not_run[1], r"check:tidy.* of asan:\*.* of fuzz:\*.*--full")
 
-    def test_tsan_fuzzing_and_the_linter_follow_the_change(self):
+    def test_sanitizers_fuzzing_and_the_linter_follow_the_change(self):
         _, names = self.choose(selection.usual, "src/data/log/log.cc")
-        self.assertEqual({name for name in names if "tsan" in name},
-                         {"tsan:log", "transcripts-tsan"})
-        self.assertLessEqual({"check:tidy", "check:headers", "build:release", "fuzz:aof_parser"},
-                             names)
-        self.assertNotIn("fuzz:http_request", names)
-        self.assertIn("tsan:node", self.choose(selection.usual, "src/node/log/log_history.h")[1])
+        self.assertLessEqual({"check:tidy", "check:headers", "build:release", "fuzz:aof_parser",
+                              "asan:log", "asan:node"}, names)
+        self.assertFalse({"fuzz:http_request", "asan:resp"} & names)
+
+    def test_the_usual_run_needs_two_builds_besides_that_of_the_short_run(self):
+        needs = parts.Builds()
+        for part in self.choose(selection.usual, "CMakeLists.txt", "src/base/check.h")[0].parts:
+            part.jobs(parts.Size(), needs)
+        self.assertEqual({preset for preset, _ in needs.groups}, {"release", "checked", "asan"})
+
+    def test_the_full_run_has_all_that_the_usual_one_leaves_out(self):
+        names = {part.name for part in selection.full(self.parts).parts}
+        self.assertLessEqual({part.name for part in self.parts
+                              if part.name.startswith(("asan:", "fuzz:", "check:"))}, names)
+        self.assertLessEqual({"tsan:log", "tsan:node", "transcripts-tsan"}, names)
 
     def test_a_change_in_the_proxy_takes_what_runs_the_proxy(self):
         chosen, names = self.choose(selection.affected, "src/programs/proxy/core/guard.cc")
@@ -49,7 +58,8 @@ class SelectionTest(unittest.TestCase):
         self.assertNotIn("cluster", chosen.worlds)
         self.assertLessEqual({"proxy", "dashboard", "client"}, self.areas(chosen))
         self.assertFalse({"storage", "cluster", "relay"} & self.areas(chosen))
-        self.assertIn("fuzz:proxy_conversation", chosen.not_run[0])
+        self.assertEqual({name for name in names if name.startswith("fuzz:")},
+                         {"fuzz:proxy_conversation"})
 
     def test_a_change_in_a_family_of_commands_takes_the_tests_of_commands(self):
         chosen, names = self.choose(selection.affected, "src/commands/collections/hash.cc")
