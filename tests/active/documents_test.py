@@ -4,7 +4,6 @@ import random
 import time
 
 from lib.nodes import Node, Nodes
-from lib.resp import ReplyError
 from lib.sites import Sites
 from lib.wait import wait_until
 
@@ -91,43 +90,6 @@ def test_concurrent_increments_of_many_matches_all_count(nodes: Nodes):
     sites.mend()
     sites.wait_equal()
     assert agreed(sites.nodes) == {"few": [3] * 2000, "many": [0] * 300_000}
-
-
-def test_a_site_of_a_version_without_documents_is_refused(nodes: Nodes):
-    sites = Sites(nodes)
-    ams, fra = sites.nodes
-    fra.kill()
-    # This is the standing of a site that has no writes in any slot, and speaks versions 1 to 4.
-    standing = b"\x01\x00\xff\x7f\x00\x00" * 3 + bytes([0, 0, 0, 0, 1, 4])
-    follow = ("ACTIVE", "PEER", "FOLLOW", "fra", standing, "ams", "ams,fra", 16)
-    link = ams.client()
-    link.call(*follow)
-    ams.call("SET", "plain", 1)
-    wait_until(lambda: b"plain" in link.call("ACTIVE", "PEER", "PULL"), "other writes are sent")
-    ams.call("JSON.SET", "d", "$", "[]")
-    refusal, = link.pipeline([("ACTIVE", "PEER", "PULL")])
-    assert isinstance(refusal, ReplyError) and "Upgrade fra" in str(refusal)
-    for words in (follow, ("ACTIVE", "PEER", "COPY", "fra", standing, "")):
-        assert "Upgrade fra" in ams.error_of(*words)
-    wait_until(lambda: "Upgrade fra" in ams.log(), "the refusal is logged")
-    fra.start()
-    sites.wait_equal()
-    assert agreed(sites.nodes) == []
-
-
-def test_a_site_that_was_rolled_back_gets_no_definitions_that_it_would_skip(nodes: Nodes):
-    sites = Sites(nodes)
-    ams, fra = sites.nodes
-    fra.kill()
-    standing = b"\x01\x00\xff\x7f\x00\x00" * 3 + bytes([0, 0, 0, 0, 1, 5])
-    follow = ("ACTIVE", "PEER", "FOLLOW", "fra", standing, "ams", "ams,fra", 16)
-    ams.call("FT.DICTADD", "d", "word")
-    assert "Upgrade fra" in ams.error_of(*follow)
-    ams.call("FT.DICTDEL", "d", "word")
-    with ams.client() as link:
-        wait_until(lambda: not isinstance(link.pipeline([follow])[0], ReplyError), "fra may link")
-        refusal, = link.pipeline([("ACTIVE", "PEER", "PULL")])
-    assert isinstance(refusal, ReplyError) and "Upgrade fra" in str(refusal)
 
 
 def test_appends_to_a_large_document_do_not_repeat_it_at_every_tick(nodes: Nodes):

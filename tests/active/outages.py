@@ -39,7 +39,7 @@ class Story:
         self.sites = Sites(nodes, names, active_catch_up_timeout=200, shutdown_timeout=1,
                            repl_diskless_sync_delay=0, **settings)
         self.twin = PlainTwin(nodes.banyan(enable_debug_command="yes"))
-        # A site keeps expired data for a site whose version it has not recorded yet.
+        # A site of 0.5.0 keeps expired data for a site whose version it has not recorded yet.
         wait_until(lambda: all(f"+peer-online {other}" in self[name].log()
                                for name, other in self.sites.doors), "the sites have met", WAIT_S)
         self.writes: dict[str, RandomWrites] = {}
@@ -98,15 +98,14 @@ class Story:
         self.sites.mend()
         self.isolated = None
 
-    def let_expire(self, is_freed: bool = True) -> None:
+    def let_expire(self) -> None:
         """Passes the next deadline. In most sites, clients read all keys until the expired ones
         are deleted. The other sites delete them when they come across them."""
         self.twin.pass_deadline()
         keys = [key for writes in self.writes.values() for key in writes.family_of]
         for node in self.sites.nodes:
             if self.rng.random() < 0.7:
-                wait_until(lambda: read_all(node, keys) or not is_freed,
-                           "the expired keys are deleted", WAIT_S)
+                wait_until(lambda: read_all(node, keys), "the expired keys are deleted", WAIT_S)
 
     def share_keys(self) -> int:
         """Returns the lifetime of the keys. A busy machine needs a longer one, because half of it
@@ -121,8 +120,7 @@ class Story:
             self.twin.pass_deadline()
         raise AssertionError(f"the sites cannot share some keys within {lifetime_ms // 2} ms")
 
-    def outage(self, isolated: str | None, *troubles: Callable[[], None],
-               is_freed: bool = True) -> None:
+    def outage(self, isolated: str | None, *troubles: Callable[[], None]) -> None:
         """The sites share keys that expire soon. During the cut, the writers renew some of them,
         and two deadlines pass. Each trouble comes after the first or the second, in their order."""
         lifetime_ms = self.share_keys()
@@ -132,7 +130,7 @@ class Story:
         self.write(renews=0.7)
         early = self.rng.randint(0, len(troubles))
         for some in (troubles[:early], troubles[early:]):
-            self.let_expire(is_freed)
+            self.let_expire()
             for trouble in some:
                 trouble()
             self.write()
@@ -206,9 +204,9 @@ class Story:
             self.nodes.wait_in_step(self[name], replica, within_s=WAIT_S)
         self.lacking.clear()
 
-    def check_like_plain(self, prefix: str = "", ignored: tuple[str, ...] = ()) -> None:
+    def check_like_plain(self, prefix: str = "") -> None:
         servers = {name: self[name] for name in self.names}
         servers |= {f"the replica of {name}": node for name, node in self.replicas.items()}
-        wrong = self.twin.differences(servers, self.twin.plain, prefix, ignored)
+        wrong = self.twin.differences(servers, self.twin.plain, prefix)
         wrong += [each for each in self.twin.wrong_replies if each[1].startswith(prefix)]
         assert not wrong, f"the sites differ from a plain server:{self.twin.report(wrong)}"

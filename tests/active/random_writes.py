@@ -73,10 +73,8 @@ SMALL_FAMILIES = [name for name in FAMILIES if not name.startswith("large")]
 class RandomWrites:
     """The writes to some keys. There are many keys, so that the history of each is short."""
 
-    def __init__(self, rng: random.Random, prefix: str, families: list[str],
-                 known: set[str] | None = None):
-        """`known` has the names of the commands, if a server lacks some."""
-        self.rng, self.known = rng, known
+    def __init__(self, rng: random.Random, prefix: str, families: list[str]):
+        self.rng = rng
         self.small = [name for name in families if name in SMALL_FAMILIES]
         self.family_of = {f"{prefix}:{name}{number}": name for name in families
                           for number in range(6 if name in self.small else 1)}
@@ -109,8 +107,7 @@ class RandomWrites:
 
     def _one_of(self, choices: str, key: str) -> list[Command]:
         return [(name, *(self._fill(word, key) for word in words))
-                for name, *words in map(str.split, self.rng.choice(choices.split("|")).split(";"))
-                if self.known is None or name in self.known]
+                for name, *words in map(str.split, self.rng.choice(choices.split("|")).split(";"))]
 
     def _fill(self, word: str, key: str) -> str:
         return PLACEHOLDER.sub(lambda name: str(self._value(name[0], key)), word)

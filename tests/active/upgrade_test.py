@@ -1,6 +1,6 @@
 """Sites are upgraded and rolled back one at a time, under writes in all sites and during cuts.
 
-`tests/run.py --previous DIR` names the programs of the earlier version. Besides its own keys, each
+`tests/run.py --previous DIR` names the programs of the previous release. Besides its own keys, each
 site writes keys that all sites share, whether or not its copy has expired, and counts."""
 import itertools
 import os
@@ -18,8 +18,8 @@ from lib.resp import Client
 from lib.wait import wait_until
 
 TWO, THREE = ("ams", "fra"), ("ams", "fra", "rom")
-# Sites of 0.4.0 and earlier disagree on these aspects of a stream even among themselves, and ACTIVE
-# VERIFY does not compare them. They count only for keys that no such site has merged or expired.
+# Sites do not merge these aspects of a stream that several of them write, and ACTIVE VERIFY does
+# not compare them.
 NOT_MERGED = ("last-generated-id", "entries-added", "max-deleted-entry-id", "entries-read", "lag",
               "consumers", "all pending IDs", "delivery counts")
 
@@ -28,13 +28,9 @@ class Upgrade(Story):
     def __init__(self, nodes: Nodes, seed: str, names: tuple[str, ...], previous: Path):
         super().__init__(nodes, seed, names, program=previous, **WITH_LOG)
         self.previous = previous
-        self.upgraded: set[str] = set()
-        self.known = {name.decode().upper() for name in self[names[0]].call("COMMAND", "LIST")}
-        self.families = [name for name, (creation, _) in FAMILIES.items()
-                         if creation.split()[0] in self.known]
-        self.shared = RandomWrites(self.rng, "shared", [
-            name for name in self.families if name in SMALL_FAMILIES], self.known)
-        self.steps, self.prefix = itertools.count(), ""
+        self.writes = {name: RandomWrites(self.rng, f"own-{name}", list(FAMILIES))
+                       for name in names}
+        self.shared = RandomWrites(self.rng, "shared", SMALL_FAMILIES)
         self.sent: Counter[str] = Counter()
         self.acknowledged: Counter[str] = Counter()
 
@@ -46,13 +42,6 @@ class Upgrade(Story):
                 replies = client.pipeline([("MULTI",), ("INCR", f"count:{name}"), ("INCR", "count"),
                                            ("HINCRBY", "counts", "all", 1), ("EXEC",)])
                 self.acknowledged[name] += isinstance(replies[-1], list)
-
-    def write_first(self) -> None:
-        """The keys with one writer are new, since an earlier version may have damaged the last."""
-        self.prefix = f"step{next(self.steps)}-"
-        self.writes = {name: RandomWrites(self.rng, self.prefix + name, self.families, self.known)
-                       for name in self.names}
-        self.write()
 
     def write(self, renews: float = 0.1) -> None:
         super().write(renews)
@@ -80,18 +69,13 @@ class Upgrade(Story):
 
     def step(self, isolated: str | None, upgrades: str = "", rolls_back: str = "") -> None:
         """An outage, during which some sites change their version."""
-        has_earlier = self.upgraded != set(self.names)
         changes = [partial(self.replace, name, program)
                    for names, program in ((upgrades, server_path()), (rolls_back, self.previous))
                    for name in names.split()]
-        self.upgraded = (self.upgraded | set(upgrades.split())) - set(rolls_back.split())
-        self.outage(isolated, *changes, is_freed=False)
+        self.outage(isolated, *changes)
         self.check_agreement()
         self.check_counters()
-        # An earlier version shares its expiries, which a third site answers even without clients.
-        third_answers = has_earlier and isolated and self.names == THREE
-        if self.upgraded == set(self.names) and not third_answers:
-            self.check_like_plain(self.prefix, NOT_MERGED if has_earlier else ())
+        self.check_like_plain("own-")
 
     def check_agreement(self) -> None:
         first, *others = self.names
@@ -114,7 +98,7 @@ class Upgrade(Story):
 
 def previous_server() -> Path:
     if "BANYAN_PREVIOUS" not in os.environ:
-        raise Skip("it needs tests/run.py --previous DIR, with the server of an earlier version")
+        raise Skip("it needs tests/run.py --previous DIR, with the server of the previous release")
     return Path(os.environ["BANYAN_PREVIOUS"]) / "banyan-server"
 
 
@@ -178,15 +162,3 @@ def test_a_site_is_rolled_back_after_both_have_freed_renewed_keys(nodes: Nodes):
     story.settle()
     for name, (push, expected), owner in itertools.product(TWO, pushes.items(), TWO):
         assert story[name].call("LRANGE", f"{push}:{owner}", 0, -1) == expected
-
-
-def test_a_site_reports_that_it_withholds_its_writes_from_an_earlier_version(nodes: Nodes):
-    story = Upgrade(nodes, "withheld", TWO, previous_server())
-    story.step(None, upgrades="ams")
-    story["ams"].call("CONFIG", "SET", "active-home", "series ams")
-    wait_until(lambda: story["ams"].call("TS.ADD", "series", 1, 1), "the home takes it", WAIT_S)
-    wait_until(lambda: "state=refused" in str(story["ams"].info()["active_peer0"]),
-               "the site reports the refusal", WAIT_S)
-    story.replace("fra", server_path())
-    wait_until(lambda: "state=online" in str(story["ams"].info()["active_peer0"]) and
-               story["fra"].call("EXISTS", "series"), "the writes arrive", WAIT_S)

@@ -57,9 +57,6 @@ struct TypeDescription {
   // The command with which the dashboard describes a value, and the field of its reply that counts
   // the elements.
   std::string_view summary_command = {}, size_field = {};
-  // How the names of the type's commands begin, in lower case. It is empty for the types that the
-  // active sites of version 0.4.0 know; those sites are not sent the writes to any other.
-  std::string_view newer_commands = {};
 };
 
 constexpr TypeDescription describe_filter(const char* name, std::string_view command,
@@ -93,8 +90,7 @@ inline constexpr TypeDescription kSuggestionsType = {.name = "trietype0",
                                                      .command = "FT.SUGADD",
                                                      .capability = "banyan-suggestions",
                                                      .plural = "suggestions",
-                                                     .summary_command = "FT.SUGLEN",
-                                                     .newer_commands = "ft.sug"};
+                                                     .summary_command = "FT.SUGLEN"};
 inline constexpr TypeDescription kArrayType = {.name = "array",
                                                .command = "ARSET",
                                                .capability = "banyan-arrays",
@@ -103,24 +99,21 @@ inline constexpr TypeDescription kArrayType = {.name = "array",
                                                .rdb_type = 28,
                                                .encoding = "sliced-array",
                                                .summary_command = "ARINFO",
-                                               .size_field = "count",
-                                               .newer_commands = "ar"};
+                                               .size_field = "count"};
 inline constexpr TypeDescription kTDigestType = {.name = "TDIS-TYPE",
                                                  .command = "TDIGEST.ADD",
                                                  .capability = "banyan-t-digests",
                                                  .plural = "t-digests",
                                                  .module = "bf",
                                                  .summary_command = "TDIGEST.INFO",
-                                                 .size_field = "Observations",
-                                                 .newer_commands = "tdigest."};
+                                                 .size_field = "Observations"};
 inline constexpr TypeDescription kTimeSeriesType = {.name = "TSDB-TYPE",
                                                     .command = "TS.ADD",
                                                     .capability = "banyan-time-series",
                                                     .plural = "time series",
                                                     .module = "timeseries",
                                                     .summary_command = "TS.INFO",
-                                                    .size_field = "totalSamples",
-                                                    .newer_commands = "ts."};
+                                                    .size_field = "totalSamples"};
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"

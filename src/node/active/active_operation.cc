@@ -116,15 +116,11 @@ std::string ActiveSite::info() {
   int number = 0;
   for (SitePeer& peer : peers_) {
     if (peer.state() < (worst != nullptr ? worst->state() : SiteLink::State::online)) worst = &peer;
-    const auto withheld = context_->withheld_from.find(peer.name());
-    const bool is_withheld =
-        peer.state() == SiteLink::State::online && withheld != context_->withheld_from.end();
     peers += fmt::format(
         "active_peer{}:name={},state={},lag_ms={},unsent_bytes={},skew_ms={},protocol={}", number++,
-        peer.name(), is_withheld ? "refused" : peer.state_name(), peer.lag_ms(),
-        peer.unsent_bytes(), peer.skew_ms(), peer.protocol());
+        peer.name(), peer.state_name(), peer.lag_ms(), peer.unsent_bytes(), peer.skew_ms(),
+        peer.protocol());
     std::string cause(peer.state() == SiteLink::State::refused ? peer.failing().error.cause() : "");
-    if (is_withheld) cause = withheld->second;
     std::ranges::replace(cause, ',', ';');  // clients split the line at each comma
     peers += (cause.empty() ? "" : ",error=" + cause) + "\r\n";
   }

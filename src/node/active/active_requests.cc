@@ -11,7 +11,6 @@
 
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
-#include "node/search/search_driver.h"
 
 namespace banyan::node {
 
@@ -72,28 +71,35 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
   if (!in.is_good())
     return fail("The request cannot be read; the sites may run incompatible versions");
   if (standing.newest_protocol < active::kOldestProtocol)
-    return fail(context_->refuse(context_->too_old_text(words[1])));
+    return fail(context_->refuse(context_->too_old_text(words[1], standing.newest_protocol)));
   if (!standing.protocol())
     return fail(fmt::format(
         "{} supports versions {} to {} of the protocol between sites, but {} supports {} to {}",
         data().site().name(), active::kOldestProtocol, active::kNewestProtocol, words[1],
         standing.oldest_protocol, standing.newest_protocol));
-  if (standing.protocol() < active::kProtocolOfDocuments &&
-      (node_.keyspace().has(store::rarity_of(values::Type::document)) ||
-       node_.keyspace().has(store::rarity_of(values::Type::vector_set))))
-    return fail(context_->refuse_documents(words[1]));
-  for (const values::Type type : values::kOpaqueTypes)
-    if (standing.protocol() < active::kProtocolOfNewerTypes &&
-        !describe(type).newer_commands.empty() && node_.keyspace().has(store::rarity_of(type)))
-      return fail(context_->refuse_documents(words[1], describe(type).plural));
-  if (standing.protocol() < active::kProtocolOfNewerTypes && node_.search().has_newer_catalogs())
-    return fail(context_->refuse_documents(words[1], "definitions for search"));
   // A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(words[1]) > 0 && context_->may_write())
     data().alone([&] { data().write_note(active::Note::given_up, active::pack_all(given_up)); });
   data().peers().on_standing(words[1], standing.has);
   return standing;
+}
+
+// A site of 0.5.0 revives or parks data only if it knows the versions of all others. It learns them
+// from our reports if it has no link to those sites, and from our log after a rollback.
+void ActiveSite::note_protocols() {
+  const active::Site& site = data().site();
+  active::Protocols protocols;
+  for (const SitePeer& peer : peers_) {
+    if (peer.is_given_up()) continue;
+    unsigned version =
+        peer.addresses().empty() ? context_->protocols[peer.name()] : peer.protocol();
+    if (version == 0 && site.protocols().contains(peer.name()))
+      version = site.protocols().at(peer.name());
+    if (version != 0) protocols[peer.name()] = version;
+  }
+  if (protocols != site.protocols() && context_->may_write())
+    data().alone([&] { data().write_note(active::Note::protocols, active::pack_all(protocols)); });
 }
 
 active::Plan ActiveSite::plan_for(const std::string& site, const active::Standing& asking) {
@@ -117,11 +123,12 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   const active::Plan plan = plan_for(words[1], asking);
   for (SiteLink& link : std::ranges::find(peers_, words[1], &SitePeer::name)->links())
     link.on_too_old(asking.too_old.without(plan.copy).without(context_->copying));
-  feeds_->follow(client, words[1], asking, asking.has.only(plan.follow));
+  feeds_->follow(client, words[1], asking.node, asking.has.only(plan.follow));
   // The other site has not lost our writes if it is this one that has to copy.
   const active::Slots to_copy = data().site().has().lacking(asking.rested).without(plan.copy);
   const active::Progress rested = data().site().rested().only(plan.shared).without(to_copy);
-  return active::pack_all(plan.shared, plan.follow, plan.copy, plan.refused, *asking.protocol(),
+  // The empty set has no meaning, but the protocol expects slots in its place.
+  return active::pack_all(plan.shared, plan.follow, plan.copy, active::Slots(), *asking.protocol(),
                           context_->id, rested, plan.untraced);
 }
 
@@ -158,27 +165,27 @@ bool ActiveSite::is_turn_of(const std::string& site, const active::Progress& has
 }
 
 // Sends the first few of the slots, and returns them. A piece should fit into the journal. It grows
-// with the journals of both sites, all of which are searched for each piece.
+// with the journal, all of which is searched for each piece.
 active::Slots ActiveSite::send_piece(const DeferredReply& client, const active::Slots& slots,
                                      const active::Standing& asking) {
   constexpr std::size_t kPieceBytesMax = 128 * 1024 * 1024, kUntracedKeyBytes = 256;
   const active::Site& site = data().site();
-  const std::size_t journals = site.journal().section_bytes() + asking.journal_bytes;
+  const std::size_t journal = site.journal().section_bytes();
   const auto least = static_cast<std::size_t>(std::clamp<std::int64_t>(
       node_.settings().replication.active_backlog_bytes / 16, 16 * 1024, 4 * 1024 * 1024));
   // A site whose changes have left no traces has to decide each of its own keys as well.
   const std::size_t untraced = site.has().has(asking.rested) ? 0 : asking.keys * kUntracedKeyBytes;
   const auto [piece, bytes] =
-      active::first_slots(slots, std::clamp(journals / 8, least, kPieceBytesMax),
-                          (journals + untraced) / kClusterSlots, data());
-  if (std::max(bytes, site.journal().section_bytes()) > active::kLargeBytes) {
+      active::first_slots(slots, std::clamp(journal / 8, least, kPieceBytesMax),
+                          (journal + untraced) / kClusterSlots, data());
+  if (std::max(bytes, journal) > active::kLargeBytes) {
     senders_->begin(client, piece);
     return piece;
   }
   std::vector<std::string> libraries;
   for (auto& [name, text] : data().libraries()) libraries.push_back(std::move(text));
   for (const auto& [database, catalog] : data().catalogs())
-    if (asking.protocol() >= 5U) libraries.push_back(fmt::format("{} {}", database, catalog));
+    libraries.push_back(fmt::format("{} {}", database, catalog));
   context_->answer(client, active::make_copy(site.pack(piece), piece, data()),
                    context_->sent_copies[client.id] = context_->new_charge(), std::move(libraries));
   return piece;

@@ -315,7 +315,6 @@ bool ActiveSite::on_turn() {
   more = senders_->on_turn() || is_reading_ || more;
   if (!leads_) return data().trim_alone_if_full() || more;
   more = uses_->on_turn() || more;
-  if (!data().site().may_revive) horizon_->note_protocols(peers_);
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
   if (data().site().journal().parkings().empty() == data().rules().lifetimes().horizon.has_parked())
@@ -355,6 +354,7 @@ void ActiveSite::tick() {
     });
   apply_wait(leads_ ? catch_up_->while_leading(peers_) : catch_up_->before_leading(watched_peers_));
   if (!leads_) return;
+  note_protocols();
   follow_clocks();
   advance_kept();
   uses_->tick();

@@ -110,6 +110,7 @@ class ActiveSite {
   active::Slots send_piece(const DeferredReply& client, const active::Slots& slots,
                            const active::Standing& asking);
   Result<active::Standing> admit(std::span<const std::string> words);
+  void note_protocols();
 
   Node& node_;
   std::unique_ptr<SiteContext> context_;

@@ -75,10 +75,7 @@ Result<> CatchUp::judge_refusals(const std::list<SitePeer>& peers) const {
   const bool has_link = std::ranges::any_of(peers, &SitePeer::is_awaited_and_linked);
   for (const SitePeer& peer : peers) {
     if (!peer.is_awaited() || peer.state() != SiteLink::State::refused) continue;
-    // Of two sites with unrelated data, the worse one is that which was rebuilt, not restarted.
-    const bool is_worse = std::ranges::any_of(peer.links(), &SiteLink::is_undecided)
-                              ? !active::is_confirmed(context_.data.site())
-                              : was_refused_at_start_ || peer.refuses_one_way();
+    const bool is_worse = was_refused_at_start_ || peer.refuses_one_way();
     if (std::ranges::any_of(peer.links(), &SiteLink::is_at_fault) || (is_worse && !has_link))
       return fail(Errc::custom, fmt::format("REFUSED This site cannot link to {}: {}", peer.name(),
                                             peer.failing().error.cause()));

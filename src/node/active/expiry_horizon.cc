@@ -19,31 +19,10 @@ bool ExpiryHorizon::is_away(SitePeer& peer, std::int64_t lag_ms) {
   return true;
 }
 
-// The versions are logged, because they must be known after a restart during an outage.
-void ExpiryHorizon::note_protocols(const std::list<SitePeer>& peers) {
-  active::Site& site = context_.data.site();
-  active::Protocols protocols;
-  protocol_ = active::kNewestProtocol;
-  for (const SitePeer& peer : peers) {
-    if (site.given_up().contains(peer.name())) continue;
-    unsigned version = peer.addresses().empty() ? context_.protocols[peer.name()] : peer.protocol();
-    if (version == 0 && site.protocols().contains(peer.name()))
-      version = site.protocols().at(peer.name());
-    if (version != 0) protocols[peer.name()] = version;
-    protocol_ = std::min(protocol_, version);
-  }
-  site.may_revive = protocol_ >= active::kProtocolOfRevivals;
-  if (protocols != site.protocols() && context_.may_write())
-    context_.data.alone(
-        [&] { context_.data.write_note(active::Note::protocols, active::pack_all(protocols)); });
-}
-
 // A site cannot renew data that have expired by its own clock, provided that it has the write which
 // set their deadline. That write is not later than the deadline.
 void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
   const UnixMs now = context_.data.now();
-  note_protocols(peers);
-  const bool may_go_ahead = protocol_ >= active::kProtocolOfLocalExpiries && !is_catching_up;
   certain_ = of_deletions_ = store::kNever;
   known_to_absent_.reset();
   for (SitePeer& peer : peers) {
@@ -52,7 +31,7 @@ void ExpiryHorizon::advance(std::list<SitePeer>& peers, bool is_catching_up) {
     const UnixMs its = std::min(peer.clock(), now - lag_ms);
     certain_ = std::min(certain_, its);
     context_.data.site().parked().passed[peer.name()] = its;
-    if (!is_away(peer, lag_ms) || !may_go_ahead) of_deletions_ = std::min(of_deletions_, its);
+    if (!is_away(peer, lag_ms) || is_catching_up) of_deletions_ = std::min(of_deletions_, its);
   }
   if (of_deletions_ > certain_) deleted_until_ = std::min(of_deletions_, now);
 }
@@ -67,7 +46,6 @@ void ExpiryHorizon::apply() {
   const auto parks = std::make_shared<std::atomic<bool>>(!site.journal().parkings().empty());
   log.horizon = {site.given_up().empty() ? certain_ : 0, may_lack_keys(),
                  [parks] { return parks->load(); }};
-  if (protocol_ < active::kProtocolOfLocalExpiries) return;
   log.horizon.parks = [&data, main = &context_.node.main_worker().dispatcher().context(), parks,
                        known = known_to_absent_](const commands::Context& of, unsigned database,
                                                  Bytes key, bool is_field) {

@@ -15,8 +15,6 @@ class ExpiryHorizon {
   // Call this in each tick of a primary. A site that is catching up waits for all others, because
   // the renewals that it has missed are on their way.
   void advance(std::list<SitePeer>& peers, bool is_catching_up);
-  // Call this before a merge, unless all sites are known to understand revivals.
-  void note_protocols(const std::list<SitePeer>& peers);
   // No renewal can arrive for an earlier deadline. It is 0 until this node has met all sites.
   UnixMs certain() const { return certain_; }
   UnixMs of_deletions() const { return of_deletions_; }
@@ -36,7 +34,6 @@ class ExpiryHorizon {
   std::map<std::string, Heard> heard_;
   UnixMs certain_ = 0, of_deletions_ = 0;
   std::optional<active::Progress> known_to_absent_;  // nullopt unless a site is away
-  unsigned protocol_ = 0;     // the lowest version of all sites; 0 if one is unknown
   UnixMs deleted_until_ = 1;  // an earlier primary may have deleted data, too
 };
 

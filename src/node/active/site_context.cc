@@ -9,18 +9,11 @@ std::string SiteContext::refuse(std::string reason) {
   return reason;
 }
 
-std::string SiteContext::refuse_documents(const std::string& site, Bytes what) {
-  return withheld_from[site] = refuse(
-             fmt::format("{0} has {2} or writes to them, which the version of {1} cannot "
-                         "hold. Upgrade {1}, and it will receive the writes that it has missed",
-                         data.site().name(), site, what));
-}
-
-std::string SiteContext::too_old_text(const std::string& site) {
+std::string SiteContext::too_old_text(const std::string& site, std::uint64_t protocol) {
+  static_assert(active::kOldestProtocol == 6, "this text names the releases");
   return fmt::format(
-      "{1} runs a version before 0.3.0, with which {0} cannot link. Upgrade in steps: first bring "
-      "all sites to 0.3.0 or 0.4.0, while they are linked",
-      data.site().name(), site);
+      "{1} runs {2}, with which {0} cannot link. Upgrade in steps: first bring all sites to 0.5.0",
+      data.site().name(), site, protocol == 5 ? "version 0.4.0" : "a version before 0.4.0");
 }
 
 void SiteContext::answer(const DeferredReply& client, std::string message,

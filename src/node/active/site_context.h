@@ -49,9 +49,8 @@ struct SiteContext {
 
   // Logs once why the request of another site is refused, and returns that reason.
   std::string refuse(std::string reason);
-  // A site before version 5 of the protocol would skip the writes to documents.
-  std::string refuse_documents(const std::string& site, Bytes what = "JSON documents, vector sets");
-  std::string too_old_text(const std::string& site);
+  // `protocol` is the newest version that the site speaks.
+  std::string too_old_text(const std::string& site, std::uint64_t protocol);
 
   // Replies to a request from another site, with the message alone, or with an array of the message
   // and `more`. Afterwards `unsent` holds the size of that client's output buffer. Only the
@@ -70,10 +69,8 @@ struct SiteContext {
   std::vector<std::string> names;    // the names of all sites, sorted
   std::set<std::string> online;      // the sites to which this node has working links
   std::set<std::string> exchanging;  // the sites that are linked, but wait for some copy
-  // Why each of these sites cannot be sent our writes. It leaves when it has received all of them.
-  std::map<std::string, std::string> withheld_from;
-  std::set<std::string> refusals;  // the reasons that refuse() has logged
-  active::Protocols protocols;     // of the sites without a link, as the others have reported them
+  std::set<std::string> refusals;    // the reasons that refuse() has logged
+  active::Protocols protocols;  // of the sites without a link, as the others have reported them
   active::Slots served;
   active::Progress kept;      // the writes that this site's replicas and disk also have
   std::uint64_t version = 0;  // increases when the content of a report may have changed

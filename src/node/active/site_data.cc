@@ -219,10 +219,6 @@ void SiteData::alone(const std::function<void()>& change) {
   node_.main_worker().dispatcher().apply_together([&] {
     read();
     run_and_measure(change);
-    active::Block out(*this);
-    for (const auto& [database, catalog] : std::exchange(unions_, {}))
-      out.run(database, {"FT._MERGE", catalog});
-    out.commit();
   });
 }
 
@@ -250,8 +246,6 @@ void SiteData::before_catalog(unsigned database, Bytes encoded) {
                  database,
                  loss.name,
                  {loss.field, loss.text}});
-  if (const search::Catalog unions = arriving.unions_with(held); !unions.is_empty())
-    unions_.emplace_back(database, unions.encode(true));
 }
 
 bool SiteData::write(unsigned database, std::span<const Bytes> words, std::string& logged) {

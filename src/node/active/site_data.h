@@ -129,9 +129,6 @@ class SiteData final : public active::Data, private HistoryObserver {
   // For the ends of this site's own writes, the position and the corresponding log offset.
   std::deque<std::pair<active::Position, log::Offset>> own_ends_;
   resp::Output replies_;
-  // The index definitions that a merge has united, with their databases. They are logged as writes
-  // of this site, because sites and replicas of version 0.4.0 cannot compute them.
-  std::vector<std::pair<unsigned, std::string>> unions_;
 
   std::deque<active::Conflict> conflicts_;
   std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};

@@ -1,8 +1,5 @@
 #include "node/active/site_feeds.h"
 
-#include "protocols/active/document_edit.h"
-#include "search/schema/catalog.h"
-
 namespace banyan::node {
 
 constexpr Duration kSendPeriod = 2ms, kFeedTimeout = 60s;
@@ -14,19 +11,6 @@ constexpr std::size_t kAnswerBytes = 64 * 1024, kAnswerBytesMax = 1024 * 1024,
                       kSectionsLookedAt = 512;
 constexpr const char* kFollowAnew = "TRYAGAIN The slots or the role of this node have changed";
 
-// A site that was rolled back after these writes would pass over them, and never ask for them
-// again.
-static bool has_definitions_beyond(unsigned protocol, const active::Section& section) {
-  if (protocol >= active::kProtocolOfNewerTypes) return false;
-  for (const active::Write& write : active::Writes(section)) {
-    if (write.words.size() < 2 || !equals_ignoring_case(write.words[0], "FT._MERGE")) continue;
-    const Result<search::Catalog> change = search::Catalog::decode(write.words[1]);
-    if (protocol < active::kProtocolOfDocuments || (change && change->needs_whole_engine()))
-      return true;
-  }
-  return false;
-}
-
 SiteFeeds::~SiteFeeds() { context_.node.env().main_loop().cancel(timer_); }
 
 void SiteFeeds::end_all() {
@@ -34,11 +18,10 @@ void SiteFeeds::end_all() {
     if (feed.pull) answer_error(*feed.pull, kFollowAnew, true);
 }
 
-void SiteFeeds::follow(std::uint64_t client, std::string site, const active::Standing& asking,
+void SiteFeeds::follow(std::uint64_t client, std::string site, std::uint64_t node,
                        active::Progress has) {
   feeds_[client] = {.site = std::move(site),
-                    .protocol = *asking.protocol(),
-                    .node = asking.node,
+                    .node = node,
                     .has = std::move(has),
                     .end = context_.data.site().journal().end(),
                     .pulled_at = context_.now(),
@@ -108,12 +91,11 @@ void SiteFeeds::queue_use(active::Slot slot, Bytes use) {
 
 // Returns true if there are sections that it has not examined yet.
 bool SiteFeeds::send(Feed& feed) {
-  const auto refuse = [&](std::string error) {
-    answer_error(*std::exchange(feed.pull, std::nullopt), std::move(error), true);
-    return false;
-  };
   const active::Slots sent = context_.served.without(context_.copying).without(context_.copied);
-  if (!feed.has.without(sent).empty()) return refuse(kFollowAnew);
+  if (!feed.has.without(sent).empty()) {
+    answer_error(*std::exchange(feed.pull, std::nullopt), kFollowAnew, true);
+    return false;
+  }
   context_.data.read();
   const active::Journal& journal = context_.data.site().journal();
   active::Packer out;
@@ -131,23 +113,11 @@ bool SiteFeeds::send(Feed& feed) {
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
     if (lacking.empty()) continue;
-    if (feed.protocol < active::kProtocolOfDocuments && has_documents(section))
-      return refuse("ERR " + context_.refuse_documents(feed.site));
-    if (feed.protocol < active::kProtocolOfNewerTypes)
-      if (const std::optional<values::Type> type = find_newer_type(section))
-        return refuse("ERR " + context_.refuse_documents(feed.site, describe(*type).plural));
-    if (has_definitions_beyond(feed.protocol, section))
-      return refuse("ERR " + context_.refuse_documents(feed.site, "definitions for search"));
-    using enum active::Section::Parkings;
-    const bool parks = feed.protocol >= active::kProtocolOfLocalExpiries;
     out.number(1);
-    parks&& section.had->without(lacking).empty()
-        ? section.pack(out)
-        : section.narrowed(lacking, 0, parks ? kept : omitted).pack(out);
+    section.had->without(lacking).empty() ? section.pack(out) : section.narrowed(lacking).pack(out);
   }
   active::Report report = context_.data.peers().report(feed.has, context_.kept);
   const bool is_complete = report.is_complete = feed.next == journal.end();
-  if (is_complete) context_.withheld_from.erase(feed.site);
   feed.version = context_.version;
   const Instant now = context_.now();
   const active::HomeMoves& moves = context_.data.site().home_moves();
@@ -161,8 +131,7 @@ bool SiteFeeds::send(Feed& feed) {
       is_complete && std::exchange(feed.sent_clock, context_.clock) != context_.clock;
   out.add(has_ticked ? context_.data.peers().clocks(feed.has, context_.clock) : active::BySite());
   out.add(feed.has_namesake && now - feed.namesake_at <= kOverlapMax);
-  if (feed.protocol >= active::kProtocolOfLocalExpiries)
-    out.add(has_ticked ? context_.data.site().protocols() : active::Protocols());
+  out.add(has_ticked ? context_.data.site().protocols() : active::Protocols());
   // The move of a home is sent after all earlier writes, so the new home knows the locks that the
   // old one has granted.
   if (is_complete) (feed.sent_moves = moves).pack(out);

@@ -16,8 +16,7 @@ class SiteFeeds {
   explicit SiteFeeds(SiteContext& context) : context_(context) {}
   ~SiteFeeds();
 
-  void follow(std::uint64_t client, std::string site, const active::Standing& asking,
-              active::Progress has);
+  void follow(std::uint64_t client, std::string site, std::uint64_t node, active::Progress has);
   void pull(const DeferredReply& client);
   // Records that this primary of `site` has sent the section, so that it is not sent back.
   void on_section(const std::string& site, std::uint64_t node, const active::Section& section);
@@ -35,7 +34,6 @@ class SiteFeeds {
  private:
   struct Feed {
     std::string site;
-    unsigned protocol;
     std::uint64_t node;
     active::Progress has;  // what the other site has, in the slots that it follows
     // `end` is the end of the journal at the last reply.

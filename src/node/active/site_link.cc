@@ -17,6 +17,17 @@ constexpr Duration kPreparationSlice = 1ms;
 // This many outstanding requests are enough for a round trip of half a second.
 constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
+// Returns the newest version of the protocol that a site names when it refuses ours (see
+// ActiveSite::admit()), or nullopt for any other failure.
+static std::optional<std::uint64_t> newest_protocol_in(Bytes failure) {
+  constexpr Bytes kMark = " supports versions ";
+  const std::size_t at = failure.find(kMark);
+  if (at == Bytes::npos) return std::nullopt;
+  Bytes range = failure.substr(at + kMark.size());  // "1 to 5 of the protocol"
+  for (int word = 0; word < 2; ++word) (void)take_until(range, ' ');
+  return parse_unsigned(take_until(range, ' '));
+}
+
 SiteLink::SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Address address,
                    Slots slots)
     : context_(context),
@@ -51,8 +62,7 @@ bool SiteLink::is_sending() const {
 // its writes are not waited for.
 bool SiteLink::has_nothing_more() const {
   if (!plan_ || plan_->shared != slots_) return false;
-  return is_refused_ ||
-         (is_complete_ && plan_->copy.empty() && context_.data.site().has().has(their_rested_));
+  return is_complete_ && plan_->copy.empty() && context_.data.site().has().has(their_rested_);
 }
 
 std::string SiteLink::standing(const Slots& slots) {
@@ -84,14 +94,15 @@ void SiteLink::connect_later(Duration pause) {
 void SiteLink::take_plan(const resp::Value& reply) {
   active::Unpacker in(reply.text);
   const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
-  active::Plan plan{
-      .shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
+  active::Plan plan{.shared = next(), .follow = next().without(left_out_), .copy = next()};
+  (void)next();  // these slots have no meaning
   // Version 1 of the protocol accepts any site, and names no version in its reply.
   protocol_ = static_cast<unsigned>(in.number(active::kNewestProtocol));
-  if (protocol_ < active::kOldestProtocol) return connection_->refuse(context_.too_old_text(site_));
+  if (protocol_ < active::kOldestProtocol)
+    return connection_->refuse(context_.too_old_text(site_, protocol_));
   plan_ = std::move(plan);
   node_ = in.number();
-  their_rested_ = active::Progress::unpack(in).only(slots_).without(plan_->refused);
+  their_rested_ = active::Progress::unpack(in).only(slots_);
   plan_->untraced = next();
   if (!plan_->untraced.empty() && to_copy_.empty())
     context_.node.logger().warning(
@@ -106,11 +117,8 @@ void SiteLink::take_plan(const resp::Value& reply) {
   if (to_copy_.empty()) needs_copy_since_ = context_.now();
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
-  is_refused_ = is_undecided_ = !plan_->refused.empty();
-  failure_ = is_refused_ ? "both sites have data that the other never had, and its version cannot "
-                           "decide between them. Upgrade that site, and they will link by the last "
-                           "resort"
-                         : "";
+  is_refused_ = false;
+  failure_.clear();
   if (plan_->follow != slots_) connects_at_ = context_.now() + kPlanPeriod;
   pull();
 }
@@ -136,10 +144,11 @@ void SiteLink::tick() {
   if (copy_connection_ && copy_connection_->has_failed()) end_copy();
   if (connection_ && connection_->has_failed() && answers_.empty()) {
     failure_ = connection_->failure();
-    // Version 2 of the protocol refuses this site itself, but gives no advice.
-    if (failure_.contains(" supports versions 1 to 2 ")) failure_ = context_.too_old_text(site_);
+    // A site that is too old refuses this one itself, but gives no advice.
+    if (const auto newest = newest_protocol_in(failure_);
+        newest && *newest < active::kOldestProtocol)
+      failure_ = context_.too_old_text(site_, *newest);
     is_refused_ = connection_->is_refused();
-    is_undecided_ = false;
     is_exchanging_ = is_exchanging_ && context_.copier == this;
     connect_later(is_refused_ ? kLinkRefusalPause : kLinkRetryPause);
   }
@@ -221,9 +230,6 @@ bool SiteLink::take_some(active::Block& out) {
     if (!is_busy_)
       last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
     if (!in.is_good()) return false;
-    if (protocol_ < active::kProtocolOfLocalExpiries)
-      last_section_ =
-          last_section_->narrowed(*last_section_->had, 0, active::Section::Parkings::shared);
     feeds_.on_section(site_, node_, *last_section_);
     const auto result = context_.data.site().take(*last_section_, plan_->follow, out);
     if (result == active::Site::TakeResult::too_old)
@@ -235,9 +241,8 @@ bool SiteLink::take_some(active::Block& out) {
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
   const active::BySite clocks = active::unpack_map(in, active::Progress::unpack);
   has_namesake_ = in.number(1) != 0;
-  if (protocol_ >= active::kProtocolOfLocalExpiries)
-    for (const auto& [name, version] : active::unpack_protocols(in))
-      if (std::ranges::count(context_.names, name) > 0) context_.protocols[name] = version;
+  for (const auto& [name, version] : active::unpack_protocols(in))
+    if (std::ranges::count(context_.names, name) > 0) context_.protocols[name] = version;
   const active::HomeMoves moves = active::HomeMoves::unpack(in);
   if (!in.is_at_end()) KeyUses::take(context_, in.text());
   if (!in.is_good()) return false;

@@ -26,9 +26,8 @@ class SiteLink {
   const active::Slots& slots() const { return slots_; }
   State state() const;
   std::string failure() const;
-  // Two kinds of refusal: the cause lies in this node, or the plan has refused slots.
+  // True if the link is refused for a cause that lies in this node.
   bool is_at_fault() const { return has_namesake_ || is_blocked(); }
-  bool is_undecided() const { return is_undecided_; }
   // True if the other primary has writes for this one, and is sending them or will do so.
   bool is_sending() const;
   // True if this node has received all that the other primary had, or if nothing can come of it.
@@ -82,7 +81,7 @@ class SiteLink {
   bool is_busy_ = false;  // the merge of last_section_ must be retried
   // Held back until the sections that preceded them are in the log.
   active::HomeMoves received_moves_;
-  bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false, is_undecided_ = false;
+  bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;
   std::string failure_;
   std::int64_t skew_ms_ = 0;
   unsigned protocol_ = 0;

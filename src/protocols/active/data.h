@@ -109,7 +109,7 @@ void append_as_cells(std::string& commands, const store::Entry& entry);
 // null, they delete the key.
 std::string whole_commands(Bytes key, const store::Entry* entry);
 // Describes what sites must agree on in a stream besides its entries: its groups, their positions,
-// and the consumer of each pending entry. The digests of version 0.4.0 omit the deleted entries.
+// and the consumer of each pending entry. The digests of ACTIVE VERIFY omit the deleted entries.
 std::string groups_text(const store::Entry& entry, bool has_deleted = false);
 
 // For vector sets: the form in the value of a cell, and a put that returns the removals it has

@@ -2,7 +2,6 @@
 
 #include "base/number.h"
 #include "data/documents/text.h"
-#include "data/persist/value_module.h"
 #include "data/values/document_body.h"
 
 namespace banyan::active {
@@ -88,30 +87,6 @@ Conflict DocumentEdit::loss(unsigned database, Bytes site) const {
           words[1],
           {words[2], lost},
           site};
-}
-
-std::optional<values::Type> find_newer_type(const Section& section) {
-  for (const Write& write : Writes(section)) {
-    const bool restores = write.name == short_name("restore") && write.words.size() > 3;
-    const auto type =
-        restores ? persist::opaque_type_of_dump(write.words[3])
-                 : values::find_opaque([&](const values::TypeDescription& its) {
-                     const Bytes prefix = its.newer_commands;
-                     return !prefix.empty() &&
-                            equals_ignoring_case(write.words[0].substr(0, prefix.size()), prefix);
-                   });
-    if (type && !describe(*type).newer_commands.empty()) return type;
-  }
-  return std::nullopt;
-}
-
-bool has_documents(const Section& section) {
-  for (const Write& write : Writes(section))
-    if (const std::size_t word = write.keys().first; word != 0)
-      if (const Type type = read_edit(write, word).type;
-          type == Type::document || type == Type::vector_set)
-        return true;
-  return false;
 }
 
 }  // namespace banyan::active

@@ -33,10 +33,4 @@ struct DocumentEdit {
   mutable std::string found_index{};  // the last result of command_for() may point to it
 };
 
-// Returns true if a site needs to know documents and vector sets, which came with the same
-// protocol, in order to merge the section.
-bool has_documents(const Section& section);
-// Returns a type that the section writes and that the sites of version 0.4.0 lack, if there is one.
-std::optional<values::Type> find_newer_type(const Section& section);
-
 }  // namespace banyan::active

@@ -141,16 +141,5 @@ TEST_F(SiteDocuments, a_site_that_has_lost_its_data_does_not_replace_a_document_
   EXPECT_EQ(outcome(), "[1,2]");
 }
 
-TEST_F(SiteDocuments, sections_with_documents_are_recognised) {
-  for (const Bytes command :
-       {"JSON.SET j $ 1", "JSON.ARRPOP k", "COPY k j", "SET j JSON.SET", "BF.ADD f 1; COPY f j"}) {
-    begin("[1]");
-    call(0, command);
-    EXPECT_EQ(std::ranges::any_of(sites_[0].sections(), has_documents),
-              command.starts_with("JSON") || command.starts_with("COPY"))
-        << command;
-  }
-}
-
 }  // namespace
 }  // namespace banyan::active

@@ -1,9 +1,8 @@
 // The commands with which a site ends a lifetime or revives data. The rules are under
 // "Expiry" in docs/internals/protocols/active-sites.md.
 //
-// Formats      The notes are of kinds that all versions count as parts of a write. Version 0.4.0
-//              takes each expiry for a shared one. The command of a revival only repeats the
-//              deadline, so replicas and loaders can run it.
+// Formats      A note in front of the command says which of them it is (journal/notes.h). The
+//              command of a revival only repeats the deadline, so replicas and loaders can run it.
 // Threads      None; pure functions.
 #pragma once
 

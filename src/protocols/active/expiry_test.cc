@@ -237,15 +237,15 @@ TEST(Expiry, the_deadline_of_a_field_is_void_beside_a_higher_type) {
   EXPECT_EQ(sites[1].content().at("k"), "f=2");
 }
 
-TEST(Expiry, a_site_that_knows_no_parking_is_sent_none_and_shares_its_own) {
+// The journals of version 0.5.0 have this form for the expiries of a site that was rolled back.
+TEST(Expiry, a_parking_with_the_mark_in_another_case_is_a_shared_expiry) {
   TestSites sites(2);
   play(sites, "a SET k v PX 100 | b<a | a<b | b<a | +200 | b!");
   const Section section = sites[1].sections().back();
   ASSERT_TRUE(Writes(section).first().is_parking());
-  const Section omitted = section.narrowed(Slots::all(), 0, Section::Parkings::omitted);
-  EXPECT_EQ(Writes(omitted).next(), nullptr);
-  EXPECT_EQ(omitted.last(), section.last());
-  const Section shared = section.narrowed(Slots::all(), 0, Section::Parkings::shared);
+  std::string bytes(section.bytes);
+  bytes[bytes.find("PING", bytes.find(kParkedMark))] = 'p';
+  const Section shared{.from = section.from, .to = section.to, .had = section.had, .bytes = bytes};
   const Write expiry = Writes(shared).first();
   EXPECT_FALSE(expiry.is_local());
   EXPECT_EQ(expiry.position, section.to);
@@ -351,17 +351,6 @@ TEST(Expiry, a_clock_that_is_ahead_ends_a_lifetime_only_for_a_client_that_writes
   play(sites, "a PERSIST idle");
   ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) EXPECT_EQ(value_of(site, "idle") + value_of(site, "hits"), "11");
-}
-
-TEST(Expiry, nothing_is_revived_beside_a_site_that_would_ignore_it) {
-  TestSites sites(2);
-  for (TestSite& site : sites) {
-    site.site().may_revive = false;
-    site.rules().lifetimes().horizon.parks = nullptr;
-  }
-  play(sites, "a SET k v PX 100 | b<a | a PEXPIRE k 900 | +200 | b!");
-  ASSERT_TRUE(sites.settle() && sites.agree());
-  EXPECT_EQ(value_of(sites[0], "k") + sites[0].dropped, "[v until:1700000000903]");
 }
 
 TEST(Expiry, a_removal_outlasts_a_time_in_which_the_key_has_another_type) {

@@ -30,8 +30,7 @@ struct HomeMoves {
   }
 
   friend bool operator==(const HomeMoves&, const HomeMoves&) = default;
-  // The moves are stored at the end of a message or snapshot, where Banyan 0.1 neither writes nor
-  // reads anything.
+  // A report that is not complete and a snapshot of Banyan 0.1 end before the moves.
   void pack(Packer& out) const { out.add(by_pattern); }
   static HomeMoves unpack(Unpacker& in) {
     if (in.is_at_end()) return {};

@@ -19,7 +19,7 @@ class LifetimeLog {
     UnixMs final_before = 0;     // data with an earlier deadline cannot be renewed any more
     bool may_lack_keys = false;  // this site may have deleted data that another one has renewed
     std::function<bool()> has_parked = [] { return false; };  // the journal may hold parked data
-    // False if an expiry that is not final must be shared. Empty unless all sites can park data.
+    // False if an expiry that is not final must be shared. If it is empty, all must be.
     std::function<bool(const commands::Context&, unsigned database, Bytes key, bool is_field)>
         parks{};
   };

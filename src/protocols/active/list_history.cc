@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kLengthMax = std::size_t{1} << 40;
 // In the packed removals of a piece, this precedes the two dots of a lapse. It also stands for a
-// missing revival. No site has seen it, so versions before 0.4 take a lapse for a removal.
+// missing revival. No site has seen this dot.
 constexpr Dot kLapseMark{.time = Time{1} << 60, .writer = 0, .position = 1};
 
 // Parses Note::list, which holds the length and then indexes in ascending order.

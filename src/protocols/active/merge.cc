@@ -58,15 +58,13 @@ bool run_unchanged(const Write& write, Bytes site, Block& out) {
 
 // ---- Sections.
 
-Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer,
-                              bool may_revive) {
+Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer) {
   const Section section = journal_.last();
   const Journal::Window window = journal_.window(had);
   Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
   if (out != nullptr) run.cover = section.cover();
   run.may_answer = may_answer && !run.cover;
-  run.may_revive = may_revive && run.may_answer;
   const bool is_indexed = run.lacks || run.cover || !waiting_.empty() ||
                           !journal_.parkings().empty() || !section.had->is_one_span_of_all() ||
                           section.contains(kRevivalPrefix);

@@ -43,9 +43,8 @@ class Merge {
   };
   // Merges the last section of the journal. `had` is what this site had before that section, in all
   // its slots. If `out` is null, as on a replica, no commands are run. `may_answer` says that
-  // answers run before further merges, and `may_revive` that they may be revivals (expiry.h).
-  Taken take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer = false,
-                  bool may_revive = false);
+  // answers run before further merges, which revivals require (expiry.h).
+  Taken take_last(const Progress& had, Block* out, bool may_be_busy, bool may_answer = false);
   ParkedData& parked() { return parked_; }
   // Applies to the keyspace the outcomes that were postponed until more writes had arrived.
   void finish(Block& out, Answers& answers);
@@ -74,7 +73,7 @@ class Merge {
     Journal::Window window;
     bool lacks;  // the section's author had not seen all of the journal
     std::optional<Cover> cover{};
-    bool may_answer = false, may_revive = false;
+    bool may_answer = false;
     Taken taken{};
   };
   enum class Handling : std::uint8_t { done, as_it_is, as_it_is_or_merged };

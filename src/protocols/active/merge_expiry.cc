@@ -115,7 +115,7 @@ bool Merge::revive(const Write& write, const Edit& edit, const KeyName& name, Ru
   entry = data.find(write.database, edit.key);
   const std::optional<UnixMs> deadline = lifetime.deadline_in(entry);
   if (!deadline || entry->is_expired(data.now()) || has_passed(*deadline, data.now())) return false;
-  if (run.may_revive && !is_too_large) {
+  if (run.may_answer && !is_too_large) {
     run.taken.answers.emplace_back(write.database, lifetime.revival_command(*entry, by.dot));
     return true;
   }

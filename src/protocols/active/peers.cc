@@ -28,22 +28,22 @@ Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
   return standing;
 }
 
+// The 0 has no meaning, but the protocol expects a number in its place.
 void Standing::pack(Packer& out) const {
   out.add(has, trimmed, rested, filled, too_old, copying, followed);
-  out.add(oldest_protocol, newest_protocol, node, journal_bytes, confirmed, keys);
+  out.add(oldest_protocol, newest_protocol, node, 0, confirmed, keys);
 }
 
 Standing Standing::unpack(Unpacker& in) {
   Standing standing{Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     in.number()};
-  // Version 1 ends here, and version 2 after its numbers. They are read so far only to be refused.
+  // A site that is too old is read only as far as its refusal needs. Version 1 names no versions.
   for (unsigned* const version : {&standing.oldest_protocol, &standing.newest_protocol})
     *version = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(UINT16_MAX));
-  if (in.is_at_end()) return standing;
+  if (standing.newest_protocol < kOldestProtocol) return standing;
   standing.node = in.number();
-  standing.journal_bytes = in.number(SIZE_MAX / 2);
-  if (in.is_at_end()) return standing;  // version 3
+  (void)in.number();
   standing.confirmed = Progress::unpack(in);
   standing.keys = in.number(std::uint64_t{1} << 48);
   return standing;
@@ -66,17 +66,13 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
   const Slots both = lacks.only(other_lacks);
   Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
-  // Both sites must come to the same plan, and version 3 has other rules.
-  const bool decides_all = asking.protocol() >= 4U;
-  if (decides_all) {
-    const Slots has_lost = both.only(asking.has.lacking(asked.confirmed));
-    const Slots other_has_lost = both.only(asked.has.lacking(asking.confirmed));
-    (is_new = is_new.without(other_has_lost)).add(has_lost);
-    (other_is_new = other_is_new.without(has_lost)).add(other_has_lost);
-  }
+  const Slots has_lost = both.only(asking.has.lacking(asked.confirmed));
+  const Slots other_has_lost = both.only(asked.has.lacking(asking.confirmed));
+  (is_new = is_new.without(other_has_lost)).add(has_lost);
+  (other_is_new = other_is_new.without(has_lost)).add(other_has_lost);
   Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
     // The keys with which a site began count as a single byte, however many they are.
-    const bool by_keys = decides_all && ours.common(theirs) == Seen();
+    const bool by_keys = ours.common(theirs) == Seen();
     return std::tuple(asking.followed, by_keys ? asking.keys : ours.bytes_beyond(theirs),
                       !has_later_name) <
            std::tuple(asked.followed, by_keys ? asked.keys : theirs.bytes_beyond(ours),
@@ -90,10 +86,7 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
             .copy = lacks.without(other_lacks)};
   plan.copy.add(is_new.without(other_is_new));
   plan.copy.add(both.without(is_new).without(other_is_new).only(less));
-  if (decides_all)
-    plan.copy.add(is_new.only(other_is_new).only(less));
-  else
-    plan.refused = is_new.only(other_is_new);
+  plan.copy.add(is_new.only(other_is_new).only(less));
   plan.untraced = plan.copy.only(asked.has.lacking(asking.rested)).only(asking.filled);
   return plan;
 }

@@ -14,11 +14,9 @@
 namespace banyan::active {
 
 // The versions of the protocol between sites that this program supports. Two sites use the newest
-// one that both support. Banyan 0.3.0 speaks version 3. Version 4 adds revivals, and links sites
-// that each have data at rest that the other lacks. Version 5 (Banyan 0.4.0) adds documents, and
-// version 6 adds local expiries, the newer features of search, and the types that 0.4.0 lacks.
-inline constexpr unsigned kOldestProtocol = 3, kNewestProtocol = 6;
-inline constexpr unsigned kProtocolOfDocuments = 5, kProtocolOfNewerTypes = 6;
+// one that both support. The oldest is that of the previous release, which SiteContext names when
+// it refuses a site.
+inline constexpr unsigned kOldestProtocol = 6, kNewestProtocol = 6;
 
 using BySite = std::map<std::string, Progress>;
 
@@ -44,8 +42,7 @@ struct Standing {
   Slots copying{};           // slots that it is about to replace by copies
   std::size_t followed = 0;  // the number of third sites that it is following
   unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
-  std::uint64_t node = 0;         // a random number that identifies the process
-  std::size_t journal_bytes = 0;  // what version 3 searches for each piece of a copy, or 0
+  std::uint64_t node = 0;  // a random number that identifies the process
   Progress confirmed{};
   std::size_t keys = 0;  // in all slots of the node
 
@@ -62,10 +59,8 @@ struct Standing {
 struct Plan {
   Slots shared{};  // the slots that both primaries serve
   Slots follow{}, copy{};
-  // Slots in which each site has data at rest that the other never had, if one of the two runs a
-  // version that cannot decide between those data.
-  Slots refused{};
-  Slots untraced{};  // those of `copy` in which it has such data (untraced_key.h)
+  // Those of `copy` in which it has data at rest that the other site never had (untraced_key.h).
+  Slots untraced{};
 };
 // See "Full copies" in the page of the protocol. If the sites only cannot merge, the one with the
 // later name copies, so that all come to agree with the first.

@@ -301,18 +301,13 @@ TEST(Copy, a_site_that_was_given_up_for_hours_keeps_its_writes) {
   EXPECT_EQ(sites[0].content(), (Keys{{"n", "7"}}));
 }
 
-TEST(Copy, sites_with_data_that_the_other_never_had_refuse_each_other_before_version_4) {
+TEST(Copy, a_site_that_has_deleted_the_data_that_the_other_never_had_copies_it) {
   TestSites sites(2, true);
   for (const std::size_t site : {0U, 1U}) {
     sites[site].peers().set_names({});
     write_all(sites, site, {{"SET", "k", "v"}});
     sites[site].maintain();
   }
-  Standing earlier = Standing::of(sites[1].site(), Slots::all(), sites[1]);
-  earlier.newest_protocol = 3;
-  const Plan plan = make_plan(earlier, Standing::of(sites[0].site(), Slots::all(), sites[0]), true);
-  EXPECT_TRUE(plan.refused == Slots::all() && plan.copy.empty());
-  EXPECT_TRUE(sites[1].plan(sites[0]).refused.empty());
   write_all(sites, 0, {{"DEL", "k"}});
   EXPECT_EQ(sites[0].plan(sites[1]).copy, Slots::all());
   EXPECT_TRUE(sites[1].plan(sites[0]).copy.empty());

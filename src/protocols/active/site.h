@@ -16,9 +16,7 @@
 
 namespace banyan::active {
 
-// The first versions of the protocol between sites (peers.h) with these parts of expiry.h.
-inline constexpr unsigned kProtocolOfRevivals = 4, kProtocolOfLocalExpiries = 6;
-using Protocols = std::map<std::string, unsigned>;  // by site
+using Protocols = std::map<std::string, unsigned>;  // versions of the protocol (peers.h), by site
 Protocols unpack_protocols(Unpacker& packed);
 
 // The complete state of some slots.
@@ -30,7 +28,7 @@ struct SlotState {
   Traces traces{};
   Progress confirmed{};
 
-  // The files and copies of Banyan 0.3.0 and earlier do not record what is confirmed.
+  // The files of Banyan 0.3.0 and earlier do not record what is confirmed.
   static Progress presumed_confirmed(const Progress& rested);
   static std::optional<SlotState> unpack(Unpacker& in);
 };
@@ -120,9 +118,6 @@ class Site {
   // anything else is written.
   TakeResult take(const Section& section, const Slots& slots, Block& out);
   void finish(Block& out) { finish(out, {}); }
-  // Set this only if all sites are known to understand revivals. One that ignored them would come
-  // to differ from the others.
-  bool may_revive = false;
   // If this is set, finish() neither runs the answers of a merge nor commits, but adds them here.
   Merge::Answers* postponed = nullptr;
   std::size_t waiting_bytes() const { return merge_.waiting_bytes(); }

@@ -236,7 +236,6 @@ class TestSite final : public Data {
   }
   void set_site(std::unique_ptr<Site> site) {
     site_ = std::move(site);
-    site_->may_revive = true;
     peers_.emplace(*site_);
     peers_->set_names(others());
     ++writer_;

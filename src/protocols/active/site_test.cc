@@ -160,10 +160,13 @@ TEST(Standing, sites_use_the_newest_protocol_that_both_speak) {
     Packer out;
     Standing{.oldest_protocol = oldest, .newest_protocol = newest}.pack(out);
     Unpacker in(Bytes(out.bytes).substr(0, out.bytes.size() - left_out));
-    return Standing::unpack(in).protocol();
+    const Standing read = Standing::unpack(in);
+    EXPECT_TRUE(in.is_good());
+    return read.protocol();
   };
   EXPECT_EQ(protocol_with(1, kNewestProtocol + 1), kNewestProtocol);
-  EXPECT_EQ(protocol_with(1, 3, 2), 3U) << "0.3.0 sends two fields less";
+  EXPECT_EQ(protocol_with(3, 6), 6U) << "0.5.0 offers these";
+  EXPECT_EQ(protocol_with(1, kOldestProtocol - 1), std::nullopt);
   EXPECT_EQ(protocol_with(1, 2, 4), std::nullopt);
   EXPECT_EQ(protocol_with(1, kNewestProtocol, 6), std::nullopt) << "the first version names none";
   EXPECT_EQ(protocol_with(kNewestProtocol + 1, kNewestProtocol + 2), std::nullopt);

@@ -86,7 +86,7 @@ std::optional<Position> Site::take_part(const Section& part, Block& out) {
   if (!merge_.parked().restore_for(part, out)) return std::nullopt;
   journal_.append(part);
   Block outcome(out.data());
-  Merge::Taken taken = merge_.take_last(has_, &outcome, true, postponed == nullptr, may_revive);
+  Merge::Taken taken = merge_.take_last(has_, &outcome, true, postponed == nullptr);
   if (taken.is_busy) {
     journal_.drop_last();
     if (!taken.answers.empty()) finish(out, std::move(taken.answers));

@@ -4,9 +4,9 @@
 //               all FT.ALTERs since the last change of another kind, or since the last FT.ALTER of
 //               an index with other options. Of the fields with one name, the one that was added
 //               last counts. The others stay in the record, because that one may yet lose.
-// Layout        words() are options of FT.CREATE that have no effect, so version 0.4.0 stores and
-//               passes on the record. That version keeps the greater of two entries. The words
-//               therefore begin with numbers that make a union greater than its parts.
+// Layout        words() are options of FT.CREATE that have no effect. Of two entries with the same
+//               version, the one with the greater words is the later. The words therefore begin
+//               with numbers that make a union greater than its parts.
 // Threads       None; a value.
 #pragma once
 

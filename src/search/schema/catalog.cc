@@ -184,10 +184,6 @@ Catalog Catalog::later_than(const Catalog& other) const {
   return later;
 }
 
-Catalog Catalog::unions_with(const Catalog& other) const {
-  return later_than(other).later_than(*this);
-}
-
 void Catalog::merge(const Catalog& other) {
   bool has_drops = false;
   Catalog later = other.later_than(*this);

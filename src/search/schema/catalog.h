@@ -70,8 +70,6 @@ class Catalog {
   std::string encode_about(Bytes name) const;
   // Returns the entries that `other` would get if it merged this catalog.
   Catalog later_than(const Catalog& other) const;
-  // Returns those of them that neither catalog has.
-  Catalog unions_with(const Catalog& other) const;
 
   void merge(const Catalog& other);
   // These add an entry that replaces the one in `base`. Its version is at least the time, so that

@@ -6,7 +6,6 @@
 #include <sstream>
 
 #include "base/check.h"
-#include "base/packing.h"
 #include "base/rng.h"
 #include "base/seeds_for_test.h"
 #include "search/schema/changes.h"
@@ -112,30 +111,6 @@ TEST(CatalogTest, the_merge_is_commutative_associative_and_idempotent) {
       ASSERT_EQ(merged(both, c).encode(), merged(a, merged(b, c)).encode());
       ASSERT_TRUE(a.later_than(both).is_empty() && both.later_than(both).is_empty());
       ASSERT_EQ(merged(*Catalog::decode(both.encode()), c).encode(), merged(both, c).encode());
-    }
-  }
-}
-
-// Version 0.4.0 keeps the later of two entries, and reads all its words as those of FT.CREATE.
-TEST(CatalogTest, a_server_that_unites_nothing_ends_with_the_same_definitions) {
-  for (const std::uint64_t seed : seeds_for_test(100)) {
-    SCOPED_TRACE(seed);
-    Rng rng(seed);
-    Catalog uniting;
-    Catalog::Entries older;
-    for (const Catalog& each : draw_catalogs(rng)) {
-      for (const Catalog& sent : {each, each.unions_with(uniting)})
-        for (const auto& [name, entry] : sent.entries())
-          if (entry.is_later_than(older[name])) older[name] = entry;
-      uniting.merge(each);
-    }
-    for (const auto& [name, entry] : uniting.entries()) {
-      ASSERT_EQ(older[name].packed_words, entry.packed_words);
-      if (entry.definition == nullptr) continue;
-      std::vector<Bytes> words;
-      for (Unpacker in(entry.packed_words); !in.is_at_end();) words.push_back(in.text());
-      Arguments arguments(std::span<const Bytes>(words).subspan(1));
-      ASSERT_EQ(*parse_definition(arguments), *entry.definition);
     }
   }
 }

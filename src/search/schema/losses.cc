@@ -62,7 +62,7 @@ std::vector<Loss> losses_in_merge(const Catalog& held, const Catalog& arriving) 
     const Catalog::Entry* const ours = held.find(name);
     if (ours == nullptr) continue;
     const Catalog::Entry& kept = news.find(name) != nullptr ? *news.find(name) : *ours;
-    // Version 0.4.0 gives a change the version that follows the one that it replaces.
+    // An entry that does not say what it replaces has seen ours if its version is the next one.
     if (&kept != ours && (theirs.replaced || theirs.version != ours->version + 1))
       add_losses(name, kept, *ours, theirs.replaced.get(), losses);
     // An entry from before the replaced one may merely have arrived again.

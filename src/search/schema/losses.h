@@ -1,8 +1,8 @@
 // Finds the definitions that lose when a site merges the changes of another site.
 //
 // How it works  A part of an entry is lost if the merge does not keep it, and the author of the
-//               other entry had not seen it (Catalog::Entry::replaced). A full copy and a site of
-//               version 0.4.0 do not say what their authors had seen, so such losses are uncertain.
+//               other entry had not seen it (Catalog::Entry::replaced). A full copy does not say
+//               what its authors had seen, so such losses are uncertain.
 // Threads       None; a pure function.
 #pragma once
 

@@ -1,24 +1,12 @@
 // The commands that define indexes, aliases and lists of words. All run alone on the node. Whatever
 // the command was, the log gets the entries of the catalog that it has changed.
 #include "dispatch/handlers.h"
-#include "node/active/active_site.h"
 #include "node/search/commands/handlers.h"
 #include "node/search/commands/purge.h"
 #include "node/search/search_driver.h"
 
 namespace banyan::node {
 namespace {
-
-// Such a site would pass over the definition, and would not ask for it after its upgrade.
-Result<> check_versions_of_sites(Node& node, const search::Catalog& entries) {
-  if (!node.active_site().is_on()) return {};
-  const bool is_newer = entries.needs_whole_engine();
-  for (const auto& [site, protocol] : node.active_site().data().site().protocols())
-    if (protocol < (is_newer ? active::kProtocolOfNewerTypes : active::kProtocolOfDocuments))
-      return fail(fmt::format("the site {} runs a version without {}; upgrade it first", site,
-                              is_newer ? "this feature of search" : "search"));
-  return {};
-}
 
 // Each shard or site would find the index idle by itself, and delete keys that others still use.
 // An index that was TEMPORARY before its server became a shard is therefore kept for ever.
@@ -29,7 +17,7 @@ Result<> check_features(commands::Call& call, const search::Catalog& entries) {
         entry.definition->idle_seconds_max != 0 &&
         (!node.search().may_drop_idle_indexes() || stored_map_version(node.keyspace()) != 0))
       return fail("TEMPORARY is not supported on a shard or on an active site");
-  return entries.is_empty() ? Result<>() : check_versions_of_sites(node, entries);
+  return {};
 }
 
 // To define a temporary index is to delete its keys later.

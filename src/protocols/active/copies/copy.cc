@@ -178,7 +178,7 @@ Slots next_piece(const Site& site, const Slots& slots, std::size_t journal_bytes
   return piece;
 }
 
-// The 0 that begins each key has no meaning, but every version of the protocol expects it.
+// The 0 that begins each key has no meaning, but the protocol expects it.
 std::string make_copy(Bytes state, const Slots& slots, Data& data) {
   Packer out;
   out.text(state);

@@ -41,7 +41,7 @@ void write_apart(TestSites& sites, std::size_t site, Bytes commands) {
 void expect_copy(TestSites& sites, std::size_t copier, std::size_t source) {
   const Plan plan = sites[copier].plan(sites[source]), other = sites[source].plan(sites[copier]);
   ASSERT_EQ(plan.copy, Slots::all());
-  ASSERT_TRUE(other.copy.empty() && other.follow.empty() && other.refused.empty());
+  ASSERT_TRUE(other.copy.empty() && other.follow.empty());
   sites[copier].copy(sites[source]);
   (void)sites[source].take(sites[copier]);
 }

@@ -52,7 +52,8 @@ enum class Note : char {
 };
 
 inline constexpr Bytes kNotePrefix = "active:";
-// Version 0.4.0 reads the text after the = as the commands of the value, and skips this PING.
+// The text after the = is read as the commands of the value, in which this PING has no effect. An
+// expiry whose mark has "pING" instead is a shared one.
 inline constexpr Bytes kParkedMark = "=*1\r\n$4\r\nPING\r\n";
 
 inline std::string note_text(Note kind, Bytes content = {}) {

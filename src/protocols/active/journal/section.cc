@@ -7,7 +7,8 @@
 
 namespace banyan::active {
 
-// Banyan 0.3.0 knows no Fold. To it one looks like a whole key, which it never splits either.
+// The first flag stands for whole keys or folds. With folds, a last flag stands for whole keys
+// alone.
 std::string Cover::command() const {
   std::string content = pack_all(has_whole_keys || has_folds, writes);
   if (has_folds) content += pack_all(has_whole_keys);
@@ -59,12 +60,10 @@ Slots Section::lacking_in(const Progress& progress) const {
   });
 }
 
-Section Section::narrowed(const Slots& slots, Position position, Parkings parkings) const {
+Section Section::narrowed(const Slots& slots, Position position) const {
   Progress fewer = had->only(slots);
   const bool has_all = fewer == *had;
-  if (has_all && position <= from && !has_lost_slots &&
-      (parkings == Parkings::kept || !contains(kParkedMark)))
-    return *this;
+  if (has_all && position <= from && !has_lost_slots) return *this;
   Section part{.site = site,
                .writer = writer,
                .time = time,
@@ -83,15 +82,12 @@ Section Section::narrowed(const Slots& slots, Position position, Parkings parkin
   for (const Write& write : Writes(*this)) {
     const Position begin = write.position - write.raw.size();
     if (begin < part.from || !write.concerns(*part.had)) continue;
-    if (parkings == Parkings::omitted && write.is_parking()) continue;
     if (kept.empty()) part.database = selected = write.database;
     if (write.database != selected)
       resp::append_command(kept, {"SELECT", std::to_string(write.database)});
     if (begin != end || write.database != selected)
       resp::append_command(kept, {"PING", note_text(Note::gap, std::to_string(begin))});
     kept += write.raw;
-    if (parkings == Parkings::shared && write.is_parking())
-      kept[kept.find("PING", kept.find(kParkedMark, kept.size() - write.raw.size()))] = 'p';
     selected = write.database;
     end = write.position;
   }

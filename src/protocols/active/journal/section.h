@@ -72,10 +72,7 @@ struct Section {
   // Returns the section's slots in which `progress` lacks the section's last write.
   Slots lacking_in(const Progress& progress) const;
   // Returns a section with only those writes that concern `slots` and end after `position`.
-  // A site before version 6 of the protocol obeys every expiry. It is sent none that park data, and
-  // those that it has logged before a rollback count as shared.
-  enum class Parkings : std::uint8_t { kept, omitted, shared };
-  Section narrowed(const Slots& slots, Position position = 0, Parkings parkings = {}) const;
+  Section narrowed(const Slots& slots, Position position = 0) const;
   std::size_t memory_bytes() const { return kHeaderBytes + bytes.size(); }
 
   void pack(Packer& out, bool with_bytes = true) const;
