@@ -8,6 +8,7 @@
 #include "data/values/collection.h"
 #include "data/values/hash_value.h"
 #include "data/values/list.h"
+#include "topology/slot_map.h"
 
 namespace banyan::commands {
 
@@ -59,6 +60,8 @@ bool may_go_cold(const store::Entry& entry, std::size_t bytes_min) {
   const values::Type type = entry.type();
   if (entry.is_cold() || entry.is_integer() || entry.is_marked()) return false;
   if (type > values::Type::hash && type != values::Type::document) return false;
+  // The search commands of a shard read this key without naming it, so nobody would fetch it.
+  if (entry.key() == topology::SlotMap::kKey) return false;
   const std::size_t bytes = entry.is_string()
                                 ? entry.text_size()
                                 : values::memory_bytes(type, entry.body(), kValueSamples);

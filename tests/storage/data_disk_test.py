@@ -2,6 +2,7 @@
 import random
 import socket
 
+from lib.aof import increments, wait_rewritten
 from lib.cluster import ClusterClient, make_cluster, my_id
 from lib.data_disk import (MB, SETTINGS, VALUE_BYTES, check, figure, fill, in_pipelines, push_out,
                            start, status, value)
@@ -369,3 +370,27 @@ def test_migrate_takes_cold_values(nodes: Nodes):
     assert source.call("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS", *keys) == "OK"
     check(target, range(100))
     assert (source.call("DBSIZE"), figure(source, "blocking_reads")) == (0, 0)
+
+
+def test_search_reads_the_slot_map_of_a_server_with_values_on_disk(nodes: Nodes):
+    server = start(nodes)
+    server.call("HSET", "banyan:slots", "version", 3, "map", value("map"))
+    server.call("HSET", "other", "field", value("other"))
+    push_out(server)
+    assert figure(server, "values") == 1
+    assert "not supported on a shard" in server.error_of(
+        "FT.CREATE", "brief", "TEMPORARY", 60, "PREFIX", 1, "doc:", "SCHEMA", "title", "TEXT")
+
+
+def test_a_write_of_redis_is_replayed_on_a_document_on_disk(nodes: Nodes):
+    server = start(nodes, appendonly="yes")
+    keys = range(100)  # 20 MB
+    for key in keys:
+        server.call("JSON.SET", key, "$", '{"count":1,"text":"%s"}' % ("x" * 200_000))
+    server.call("BGREWRITEAOF")
+    wait_rewritten(server)
+    server.stop()
+    with increments(server)[-1].open("ab") as file:
+        file.writelines(encode("JSON.NUMINCRBY", key, "$.count", 2) for key in keys)
+    server.start()
+    assert {server.call("JSON.GET", key, "$.count") for key in keys} == {b"[3]"}

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 
+#include "commands/cold_record.h"
 #include "commands/json/arguments.h"
 #include "commands/json/valkey_paths.h"
 #include "data/documents/name_index.h"
@@ -209,7 +210,6 @@ Result<> check_separate_triples(std::span<const Bytes> words) {
 // `words` begin with the key. Returns true if the author has removed the expiry of the key.
 Result<bool> check_entry(const store::Entry& entry, Author author, Bytes verb,
                          std::span<const Bytes> words) {
-  if (entry.type() != DocumentBody::kType) return false;
   if (verb == "arrpop" && words.size() > 2 && equals_ignoring_case(words[1], "FORMAT"))
     words = words.subspan(2);
   const bool has_path = words.size() > (verb == "strappend" ? 2U : 1U);
@@ -251,10 +251,15 @@ Result<std::vector<Bytes>> check_foreign_write(commands::Context& context, unsig
     keyspace.lock(locks);
     // A replayed write also finds a key that has expired.
     const store::Table::Slot slot = keyspace.table(database, key).find(key.text, key.hash);
+    const bool is_document = slot && slot.entry()->type() == DocumentBody::kType;
+    const persist::OwnedEntry copy =
+        is_document && slot.entry()->is_cold()
+            ? commands::read_cold_value_now(*slot.entry(), context.limits)
+            : nullptr;
     const Result<bool> checked =
-        slot ? check_entry(*slot.entry(), author, has_triples ? "set" : Bytes(verb),
-                           words.subspan(at, step))
-             : Result<bool>(false);
+        is_document ? check_entry(copy ? *copy : *slot.entry(), author,
+                                  has_triples ? "set" : Bytes(verb), words.subspan(at, step))
+                    : Result<bool>(false);
     keyspace.unlock(locks);
     if (!checked) return std::unexpected(checked.error());
     if (*checked) persisted.push_back(key.text);

@@ -62,7 +62,8 @@ class Extraction {
   Result<> replay_log(std::size_t shard, Replay& replay, Progress& progress);
   Result<> take_own(Replay& replay);
   Result<> take_if_own(unsigned database, store::Entry& entry);
-  void keep_if_late(unsigned database, const store::Entry& entry);
+  Result<> keep_if_late(unsigned database, const store::Entry& entry);
+  Result<persist::OwnedEntry> copy_of(unsigned database, const store::Entry& entry) const;
   Result<> pass_on(unsigned database, store::Entry& entry);
   Result<> leave_out(const std::string& why);
   void say_once(const std::string& text) {
@@ -141,7 +142,7 @@ Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
       TRY_DO(replay.insert(database, std::move(entry)));
       return replay.make_room(0);
     }
-    keep_if_late(static_cast<unsigned>(database), *entry);
+    TRY_DO(keep_if_late(static_cast<unsigned>(database), *entry));
     return take_if_own(static_cast<unsigned>(database), *entry);
   };
   const auto on_foreign_key = [&](std::uint64_t database, Bytes key,
@@ -191,10 +192,8 @@ Result<> Extraction::replay_log(std::size_t shard, Replay& replay, Progress& pro
   TRY_DO(spool_.of_shard(shard).read(progress, on_run));
   if (!is_beyond_point) TRY_DO(take_own(replay));
   if (std::ranges::count(moving_, true) == 0) return {};
-  return replay.for_each([&](unsigned database, store::Entry& entry) {
-    keep_if_late(database, entry);
-    return Result<>();
-  });
+  return replay.for_each(
+      [this](unsigned database, store::Entry& entry) { return keep_if_late(database, entry); });
 }
 
 Result<> Extraction::take_own(Replay& replay) {
@@ -226,22 +225,33 @@ Result<> Extraction::take_if_own(unsigned database, store::Entry& entry) {
   return pass_on(database, entry);
 }
 
-void Extraction::keep_if_late(unsigned database, const store::Entry& entry) {
-  if (slots_ == 0) return;
+Result<> Extraction::keep_if_late(unsigned database, const store::Entry& entry) {
+  if (slots_ == 0) return {};
   const Bytes key = entry.key();
   const std::uint32_t slot = topology::slot_of(key, slots_);
-  if (moving_[slot] && !owned_[slot] && is_wanted(database, key))
-    late_[{database, std::string(key)}].reset(store::Entry::make_copy(entry, key, entry.expiry()));
+  if (!moving_[slot] || owned_[slot] || !is_wanted(database, key)) return {};
+  TRY(persist::OwnedEntry copy, copy_of(database, entry));
+  late_[{database, std::string(key)}] = std::move(copy);
+  return {};
+}
+
+// The copy is in memory, also if the replay has moved the value to a temporary file.
+Result<persist::OwnedEntry> Extraction::copy_of(unsigned database,
+                                                const store::Entry& entry) const {
+  if (!entry.is_cold())
+    return persist::OwnedEntry(store::Entry::make_copy(entry, entry.key(), entry.expiry()));
+  store::ColdRead read(database, entry);
+  read.perform();
+  if (!read.record)
+    return fail(Errc::io, fmt::format("a temporary file in {} cannot be read: {}",
+                                      options_.temporary_directory, read.record.error().text()));
+  return commands::load_cold_record(read, {});
 }
 
 Result<> Extraction::pass_on(unsigned database, store::Entry& entry) {
   if (entry.is_cold()) {
-    store::ColdRead read(database, entry);
-    read.perform();
-    if (!read.record)
-      return fail(Errc::io, fmt::format("a temporary file in {} cannot be read: {}",
-                                        options_.temporary_directory, read.record.error().text()));
-    return pass_on(database, *commands::load_cold_record(read, {}));
+    TRY(const persist::OwnedEntry copy, copy_of(database, entry));
+    return pass_on(database, *copy);
   }
   UnixMs expiry = entry.expiry();
   if (entry.has_expiry()) expiry += std::min(shift_, INT64_MAX - expiry);

@@ -172,6 +172,23 @@ TEST_F(ExtractionTest, gives_the_same_values_if_they_do_not_fit_into_the_memory)
   EXPECT_TRUE(restored() == in_memory);
 }
 
+TEST_F(ExtractionTest, keys_in_flight_need_not_fit_into_the_memory) {
+  const std::string value(5000, 'v');
+  std::vector<std::string> keys(600);
+  std::vector<Words> commands;
+  for (std::string& key : keys) {
+    key = "{t}" + std::to_string(commands.size());
+    commands.push_back({"SET", key, value});
+  }
+  add_shard({}, commands,
+            {.offset = 0, .late_offset = std::ssize(commands), .slots = later_slots_});
+  add_shard({}, {}, {.slots = the_slot_, .moving = the_slot_});
+  const std::string in_memory = restored();
+  ASSERT_TRUE(in_memory.contains("{t}599=" + value));
+  memory_bytes_ = 0;
+  EXPECT_TRUE(restored() == in_memory);
+}
+
 TEST_F(ExtractionTest, a_command_that_cannot_be_replayed_is_named) {
   add_shard({"{t}k"}, {{"TS.LATER", "{t}doc", "1", "1"}, {"APPEND", "{t}k", "!"}},
             {.offset = 2, .late_offset = 2, .slots = the_slot_});
