@@ -179,6 +179,26 @@ def test_a_replica_with_a_full_disk_reports_it_and_catches_up(nodes: Nodes):
     assert replica.call("STRLEN", "a") == 1000
 
 
+def test_a_rewrite_while_a_write_waits_for_the_disk_repeats_no_write(nodes: Nodes):
+    node = nodes.banyan(**SETTINGS)
+    for _ in range(10):
+        node.call("SET", "filler", "x" * 5000)  # so that a new base is smaller than the increment
+    files = sorted(folder(node).iterdir())
+    fill_disk(node)
+    waiting = node.client()
+    waiting.send("RPUSH", "list", "first")
+    wait_write_status(node, "err")
+    node.call("BGREWRITEAOF")
+    wait_until(lambda: "present increment cannot be completed" in node.log(), "the rewrite fails")
+    wait_until(lambda: sorted(folder(node).iterdir()) == files, "it leaves no files")
+    free_disk(node)
+    assert waiting.answer() == 1
+    wait_write_status(node, "ok")
+    node.call("RPUSH", "list", "second")
+    node.restart()
+    assert node.call("LRANGE", "list", 0, -1) == [b"first", b"second"]
+
+
 def test_a_client_that_sends_many_writes_at_once_gets_no_reply_too_early(nodes: Nodes):
     node = nodes.banyan(appendfsync="always", **SETTINGS)
     client = node.client()

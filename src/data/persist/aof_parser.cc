@@ -96,21 +96,30 @@ Result<AofParser::Step> AofParser::take_line(Bytes line) {
 Result<AofParser::Step> AofParser::take_record(const AofRecordLine& line, std::size_t line_bytes) {
   if (!history_) return stop("a record is not preceded by a replication id");
   const std::uint64_t begin = begin_ + at_;
-  if (position_ && position_->offset != line.offset)
+  // The first records of an increment may repeat the end of its base
+  // (docs/internals/aof-format.md).
+  const bool repeats = !has_record_ && position_ && position_->history == *history_ &&
+                       line.offset < position_->offset;
+  if (position_ && position_->offset != line.offset && !repeats)
     return stop(fmt::format("a record begins at replication offset {}, but {} was expected",
                             line.offset.bytes(), position_->offset.bytes()));
   const Bytes behind = rest().substr(line_bytes);
   if (behind.size() < line.bytes) return Step::need_more;
-  const Bytes commands = behind.substr(0, line.bytes);
+  Bytes commands = behind.substr(0, line.bytes);
   if (!is_intact(line, *history_, commands)) return stop("the checksum of a record is wrong");
-  is_in_record_ = true;
-  TRY(const Step ran, run(sink_.wants_commands() ? commands : Bytes()));
-  is_in_record_ = false;
-  if (ran == Step::bad) return ran;
-  position_ = {*history_, line.offset + static_cast<std::int64_t>(line.bytes)};
-  sink_.on_record(commands, *position_);
+  const log::Offset end = line.offset + static_cast<std::int64_t>(line.bytes);
+  if (!repeats || position_->offset < end) {
+    if (repeats) commands.remove_prefix(static_cast<std::size_t>(position_->offset - line.offset));
+    is_in_record_ = true;
+    TRY(const Step ran, run(sink_.wants_commands() ? commands : Bytes()));
+    is_in_record_ = false;
+    if (ran == Step::bad) return ran;
+    has_record_ = true;
+    position_ = {*history_, end};
+    sink_.on_record(commands, *position_);
+  }
   unsynced_from_ = begin - std::min(line.unsynced, begin);
-  consume(line_bytes + commands.size());
+  consume(line_bytes + line.bytes);
   return Step::done;
 }
 

@@ -93,6 +93,7 @@ class AofParser {
 
   AofSink& sink_;
   bool is_in_record_ = false;
+  bool has_record_ = false;                   // the sink has got one
   std::uint64_t begin_ = 0;                   // of buffer_, in the file
   std::uint64_t whole_ = 0;                   // up to here everything is
   std::uint64_t unsynced_from_ = UINT64_MAX;  // nothing is known to be unsynced

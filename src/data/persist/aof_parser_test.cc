@@ -298,6 +298,23 @@ TEST(AofParserTest, a_database_selected_in_front_of_records_changes_no_position)
   EXPECT_EQ(parser.finish().end, End::damaged) << "something is missing in between";
 }
 
+TEST(AofParserTest, the_first_records_may_repeat_the_end_of_the_base) {
+  WrittenFile file;
+  const log::Offset base_end(file.offset + std::ssize(set("a") + set("b")));
+  file.add(set("a")).add(set("b") + set("c")).add(set("d"));
+  Heard heard;
+  AofParser parser(heard, AofPosition{kHistory, base_end});
+  EXPECT_TRUE(parser.feed(file.text));
+  EXPECT_EQ(parser.finish().end, End::whole);
+  EXPECT_EQ(heard.commands, (std::vector<std::string>{"SET c value of c", "SET d value of d"}));
+  EXPECT_EQ(heard.raw, set("c") + set("d"));
+  EXPECT_EQ(parser.position(), (AofPosition{kHistory, log::Offset(file.offset)}));
+
+  AofParser of_another_base(heard, AofPosition{kOtherHistory, base_end});
+  EXPECT_TRUE(of_another_base.feed(file.text));
+  EXPECT_EQ(of_another_base.finish().end, End::damaged);
+}
+
 TEST(AofParserTest, rubbish_between_plain_commands_is_damage_but_zeros_at_the_end_are_not) {
   EXPECT_EQ(parse(set("a") + "!!!" + set("b")).verdict.end, End::damaged);
   EXPECT_EQ(parse(set("a") + "!!!").verdict.end, End::damaged);

@@ -25,7 +25,9 @@ Result<> put_in_place(persist::AofFolder& folder, const persist::AofManifest& ne
   writer.sync(AofWriter::Files::both);
   if (writer.is_lost()) return fail(Errc::io, writer.error());
   if (has_successor && !writer.swap())
-    return fail(Errc::io, "the new increment could not be written");
+    return fail(Errc::io, writer.has_failed()
+                              ? "the present increment cannot be completed: " + writer.error()
+                              : "the new increment could not be written");
   Result<> written = folder.write(next);
   if (!written && folder.says(next)) written = folder.write(next);  // its name was not safe
   if (written) {
@@ -223,17 +225,20 @@ void AofFiles::drop_rewrite() {
     if (commit->manifest) manifest_ = *commit->manifest;
   }
   writer_->drop_successor();
-  remove_increment();
+  remove_new_files();
   rewrite_.reset();
 }
 
-// Deletes the increment of a failed rewrite: on a full disk it may be what fills it.
-void AofFiles::remove_increment() {
+// Deletes the increment of a failed rewrite, and its base if that was complete: on a full disk they
+// may be what fills it.
+void AofFiles::remove_new_files() {
   if (rewrite_->file == nullptr ||
       std::ranges::find(manifest_.increments, rewrite_->increment) != manifest_.increments.end())
     return;
   offload(
-      [folder = *folder_, increment = rewrite_->increment]() -> Result<> {
+      [folder = *folder_, increment = rewrite_->increment, base = rewrite_->base,
+       has_base = rewrite_->commit != nullptr]() -> Result<> {
+        if (has_base) (void)folder.files().remove(folder.path_of(base));
         return folder.files().remove(folder.path_of(increment));
       },
       [](const Result<>&) {});

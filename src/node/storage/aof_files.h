@@ -73,7 +73,7 @@ class AofFiles {
   Result<persist::AofFile> write_base();
   Result<> replace_files();
   Result<Sizes> open_last();
-  void remove_increment();
+  void remove_new_files();
 
   Node& node_;
   std::shared_ptr<AofWriter> writer_;

@@ -62,9 +62,10 @@ void AofWriter::drop_successor() {
   successor_ = {};
 }
 
+// What precedes the cut is in the new base, and must not be appended to the successor too.
 bool AofWriter::swap() {
   const std::lock_guard lock(mutex_);
-  if (successor_.file == nullptr) return false;
+  if (!is_behind_cut()) return false;
   std::swap(target_, successor_);
   file_bytes_ = target_.bytes;
   cut_ = {};

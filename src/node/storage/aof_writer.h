@@ -42,7 +42,8 @@ class AofWriter {
   // `cut` has been written.
   void add_successor(std::unique_ptr<File> file, log::Offset cut, unsigned database);
   void drop_successor();
-  // Exchanges the file and the successor. False: there is no successor any more.
+  // Exchanges the file and the successor. False: there is no successor any more, or the file
+  // still lacks a part of the log before the cut.
   bool swap();
   void close();
   // The content of the disk is unknown from now on.
