@@ -199,3 +199,34 @@ def test_the_way_back_is_refused_before_redis_meets_a_library_or_user_that_it_re
         assert old.redis.call("ACL", "USERS") == [b"default"]
     finally:
         old.end()
+
+
+@peers.with_each()
+def check_elements_with_disputed_lengths_pass_in_both_directions(nodes: Nodes, peer: str):
+    """The servers disagree about the length field that follows such an element of a listpack."""
+    limits = {"hash_max_listpack_value": 1 << 22, "zset_max_listpack_value": 1 << 22,
+              "set_max_listpack_value": 1 << 22, "list_max_listpack_size": -5}
+    ours, theirs = nodes.banyan(**limits), peers.start(nodes, peer, **limits)
+    reads = {"list": ("LRANGE", "list", 0, -1), "edited": ("LRANGE", "edited", 0, -1),
+             "hash": ("HMGET", "hash", "a", "z"), "set": ("SCARD", "set"),
+             "ranks": ("ZREVRANGE", "ranks", 0, -1), "log": ("XREVRANGE", "log", "+", "-")}
+
+    def copy(source: Node, target: Node, key: str) -> None:
+        target.call("RESTORE", key, 0, source.call("DUMP", key), "REPLACE")
+        assert target.call(*reads[key]) == source.call(*reads[key]), key
+
+    for text in (b"x" * size for size in (16_377, 16_378, 16_379, 2_097_146)):
+        for node in (ours, theirs):
+            node.client().pipeline([
+                ("FLUSHALL",), ("RPUSH", "list", "a", text, 7), ("RPUSH", "edited", "a", "b", "c"),
+                ("LSET", "edited", 1, text), ("LINSERT", "edited", "BEFORE", "c", text),
+                ("HSET", "hash", "a", text, "z", 1), ("SADD", "set", "a", text, "z"),
+                ("ZADD", "ranks", 1, "a", 2, text, 3, "z"), ("XADD", "log", "1-1", "a", text),
+                ("XADD", "log", "2-1", "a", "z")])
+        copy(theirs, ours, "log")
+        for key in sorted(set(reads) - {"log"}):  # a stream has no form that suits every server
+            written_here = ours.call("DUMP", key)
+            copy(theirs, ours, key)
+            copy(ours, theirs, key)
+            theirs.call("RESTORE", key, 0, written_here, "REPLACE")
+            assert theirs.call(*reads[key]) == ours.call(*reads[key]), key

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "data/encodings/block_estimate.h"
+#include "data/encodings/disputed_lengths.h"
 #include "data/encodings/list_limits.h"
 #include "data/encodings/list_nodes.h"
 
@@ -66,7 +67,7 @@ class Quicklist : public Movable<Quicklist> {
   };
   Place find(std::size_t index) const;
   bool is_plain(const ListpackValue& value) const {
-    return value.text.size() >= limits_.plain_bytes_min;
+    return value.text.size() >= limits_.plain_bytes_min || is_disputed(value.text);
   }
   bool has_room(const ListNode& node, const ListpackValue& value) const;
   bool has_room(std::size_t node, const ListpackValue& value) const;

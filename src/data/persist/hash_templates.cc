@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
+#include "data/encodings/disputed_lengths.h"
 #include "data/encodings/listpack.h"
 #include "data/persist/rdb_append.h"
 
@@ -23,8 +24,8 @@ Result<TextList> read_texts(RdbReader& reader, std::uint64_t count) {
 
 Result<TextList> read_packed_texts(RdbReader& reader) {
   std::string scratch;
-  TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true))
+  TRY(Bytes bytes, reader.string(scratch));
+  if (!encodings::accept_listpack(bytes, scratch))
     return reader.corrupt("the listpack of a hash with a template is invalid");
   const encodings::ListpackView pack(bytes.data());
   TextList texts;

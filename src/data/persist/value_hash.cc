@@ -4,6 +4,7 @@
 #include <limits>
 #include <memory>
 
+#include "data/encodings/disputed_lengths.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/persist/zipmap.h"
@@ -219,8 +220,8 @@ Result<Entry*> load_packed(const ListpackView& pack, std::size_t width, Bytes ke
 Result<Entry*> load_hash_listpack(RdbReader& reader, std::size_t width, Bytes key,
                                   const LoadOptions& options) {
   std::string scratch;
-  TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true))
+  TRY(Bytes bytes, reader.string(scratch));
+  if (!encodings::accept_listpack(bytes, scratch))
     return reader.corrupt("the listpack of a hash is invalid");
   return load_packed(ListpackView(bytes.data()), width, key, reader, options);
 }
@@ -239,10 +240,13 @@ Result<Entry*> load_converted(RdbReader& reader, Bytes key, const LoadOptions& o
   return loaded;
 }
 
+// Whether the hash is saved as one listpack.
 bool is_packed(const Entry& entry) {
-  return entry.encoding() == Encoding::small_hash || entry.encoding() == Encoding::listpack ||
-         (entry.encoding() == Encoding::listpack_ex &&
-          HashView(entry.body()).soonest_expiry() != kNoExpiry);
+  if (entry.encoding() == Encoding::small_hash) return true;
+  return (entry.encoding() == Encoding::listpack ||
+          (entry.encoding() == Encoding::listpack_ex &&
+           HashView(entry.body()).soonest_expiry() != kNoExpiry)) &&
+         !encodings::has_disputed_entry(ListpackView(entry.body().pointer()));
 }
 
 void append_expiry(std::string& out, UnixMs expiry) {

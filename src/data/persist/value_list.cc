@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "data/encodings/disputed_lengths.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/values/list.h"
@@ -28,7 +29,11 @@ constexpr std::uint64_t kPacked = 2;
 // Takes the pack.
 void append_node(Quicklist& list, Listpack pack) {
   if (pack.empty()) return pack.destroy();  // some old version wrote it
-  list.append(ListNode::adopt(pack));
+  if (!encodings::has_disputed_entry(pack)) return list.append(ListNode::adopt(pack));
+  IntegerText room;
+  for (auto at = pack.begin(); at != pack.end(); at = pack.after(at))
+    list.push(ListEnd::tail, ListpackValue::of(pack.text(at, room)));
+  pack.destroy();
 }
 
 Result<> read_ziplist(RdbReader& reader, Quicklist& list) {
@@ -43,12 +48,12 @@ Result<> read_ziplist(RdbReader& reader, Quicklist& list) {
 Result<> read_node(RdbReader& reader, Quicklist& list) {
   std::string scratch;
   TRY(const std::uint64_t container, reader.length());
-  TRY(const Bytes bytes, reader.string(scratch));
+  TRY(Bytes bytes, reader.string(scratch));
   if (container == kPlain) {
     if (bytes.empty()) return reader.corrupt("a list has an empty node");
     list.append(ListNode::plain(bytes));
   } else if (container == kPacked) {
-    if (!encodings::validate_listpack(bytes, true)) return reader.corrupt("invalid listpack");
+    if (!encodings::accept_listpack(bytes, scratch)) return reader.corrupt("invalid listpack");
     append_node(list, Listpack::copy_of(bytes));
   } else {
     return reader.corrupt(fmt::format("a list has a node of the unknown kind {}", container));

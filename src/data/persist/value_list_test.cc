@@ -60,6 +60,24 @@ TEST_F(ValueListTest, has_the_bytes_that_redis_writes) {
             b("\x01\x02\x0c\x0c\x00\x00\x00\x02\x00\x81\x61\x02\x01\x01\xff"));
 }
 
+TEST_F(ValueListTest, reads_both_back_lengths_of_a_disputed_entry_and_saves_it_as_a_plain_node) {
+  const std::string text(16'378, 'x');
+  const auto payload_with = [&](Bytes back_length) {
+    std::string pack =
+        b("\0\0\0\0\x02\0\xf0\xfa\x3f\0\0") + text + std::string(back_length) + b("\x07\x01\xff");
+    store_to(pack.data(), static_cast<std::uint32_t>(pack.size()));
+    std::string payload = b("\x01\x02");
+    append_string(payload, pack, Compression::off);
+    return payload;
+  };
+  limits.list_listpack_size = -5;
+  for (const std::string& back_length : {b("\0\xff\xff"), b("\x7f\xff")})
+    EXPECT_TRUE(loaded(kListType, payload_with(back_length)) == "quicklist " + text + " 7");
+  for (const std::string& back_length : {b("\x7f\xfe"), b("\x7f"), b("\x7f\xff\xff")})
+    EXPECT_TRUE(loaded(kListType, payload_with(back_length)).contains("invalid listpack"));
+  EXPECT_TRUE(round_trip({text}, Compression::lzf).starts_with("\x01\x01"));
+}
+
 TEST_F(ValueListTest, comes_back_in_every_encoding) {
   const std::string text(100, 'x');
   round_trip({"a", "-5", text, ""}, Compression::lzf);

@@ -1,5 +1,6 @@
 #include "data/persist/value_set.h"
 
+#include "data/encodings/disputed_lengths.h"
 #include "data/persist/owned_entry.h"
 #include "data/values/set.h"
 
@@ -78,8 +79,8 @@ Result<Entry*> load_intset(RdbReader& reader, Bytes key, const EncodingLimits& l
 // Member by member: a listpack from outside may hold a member twice, or an integer as text.
 Result<Entry*> load_set_listpack(RdbReader& reader, Bytes key, const EncodingLimits& limits) {
   std::string scratch;
-  TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true))
+  TRY(Bytes bytes, reader.string(scratch));
+  if (!encodings::accept_listpack(bytes, scratch))
     return reader.corrupt("the listpack of a set is invalid");
   const encodings::ListpackView view(bytes.data());
   if (view.empty()) return nullptr;

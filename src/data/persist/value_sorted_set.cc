@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "data/encodings/disputed_lengths.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/values/sorted_set.h"
@@ -101,8 +102,8 @@ Result<Entry*> load_pack(const RdbReader& reader, ListpackView pack, Bytes key,
 Result<Entry*> load_sorted_set_listpack(RdbReader& reader, Bytes key,
                                         const EncodingLimits& limits) {
   std::string scratch;
-  TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true))
+  TRY(Bytes bytes, reader.string(scratch));
+  if (!encodings::accept_listpack(bytes, scratch))
     return reader.corrupt("the listpack of a sorted set is invalid");
   return load_pack(reader, ListpackView(bytes.data()), key, limits);
 }
@@ -120,12 +121,14 @@ Result<Entry*> load_ziplist(RdbReader& reader, Bytes key, const EncodingLimits& 
 }  // namespace
 
 RdbType sorted_set_rdb_type(const Entry& entry) {
-  return entry.encoding() == Encoding::listpack ? RdbType::zset_listpack : RdbType::zset_2;
+  const bool is_packed = entry.encoding() == Encoding::listpack &&
+                         !encodings::has_disputed_entry(ListpackView(entry.body().pointer()));
+  return is_packed ? RdbType::zset_listpack : RdbType::zset_2;
 }
 
 bool append_sorted_set(std::string& out, const Entry& entry, Compression compression,
                        ValueProgress& progress) {
-  if (entry.encoding() == Encoding::listpack) {
+  if (sorted_set_rdb_type(entry) == RdbType::zset_listpack) {
     const Bytes bytes = ListpackView(entry.body().pointer()).bytes();
     append_string(out, bytes, compression);
     progress.spend(bytes.size());

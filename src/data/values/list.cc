@@ -70,7 +70,9 @@ void List::expect(std::span<const Bytes> texts) {
   if (!is_listpack()) return;
   std::size_t bytes = pack().total_bytes();
   for (const Bytes text : texts) bytes += text.size();
-  if (list_limits(limits_).exceeded_by(bytes, pack().size() + texts.size())) become_quicklist();
+  if (list_limits(limits_).exceeded_by(bytes, pack().size() + texts.size()) ||
+      std::ranges::any_of(texts, encodings::is_disputed))
+    become_quicklist();
 }
 
 // A list of one node goes back to a listpack when it is at most the `divisor`-th part of what one

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <optional>
 
-#include "data/encodings/listpack.h"
+#include "data/encodings/disputed_lengths.h"
 #include "data/values/stream_block.h"
 
 namespace banyan::values {
@@ -89,7 +89,8 @@ const char* check_entry(Walk& walk, StreamId block, std::uint64_t head_pairs, Co
 }  // namespace
 
 Result<StreamBlock> StreamBlock::decode(StreamId id, Bytes bytes) {
-  if (!encodings::validate_listpack(bytes, true)) return corrupt("the listpack is invalid");
+  std::string room;
+  if (!encodings::accept_listpack(bytes, room)) return corrupt("the listpack is invalid");
   Walk walk(bytes.data() + kHeaderBytes, bytes.data() + bytes.size() - 1);
   const auto live = walk.count();
   const auto deleted = walk.count();
