@@ -1,11 +1,13 @@
 #include "node/cluster/cluster_driver.h"
 
 #include "base/overloaded.h"
+#include "node/clients/durability.h"
 #include "node/clients/pause.h"
 #include "node/cluster/core_settings.h"
 #include "node/cluster/disk_silence.h"
 #include "node/cluster/stray_keys.h"
 #include "node/replication/replication.h"
+#include "node/storage/persistence.h"
 #include "protocols/cluster/comeback.h"
 
 namespace banyan::node {
@@ -172,11 +174,10 @@ void ClusterDriver::reset(bool is_hard) {
     if (state().self().is_primary()) fresh.nodes[0].shard = old.myself().shard;
   }
   shard_voters_.on_reset();
-  if (!state().self().is_primary()) {
-    lead();
-    delete_all_keys();
-  }
+  const bool was_replica = !state().self().is_primary();
+  if (was_replica) lead();
   begin(fresh);
+  if (was_replica) delete_all_keys();
   node_.logger().notice("The cluster state was reset. The id of this node is {}.",
                         fresh.myself().id.text());
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
@@ -193,8 +194,8 @@ Result<> ClusterDriver::leave_shard() {
   alone.address = me.address;
   me = std::move(alone);
   lead();
-  delete_all_keys();
   begin(changed);
+  delete_all_keys();
   node_.logger().notice("This node has left its shard and is now an empty primary.");
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
   return {};
@@ -415,7 +416,8 @@ void ClusterDriver::delete_keys(const SlotSet& slots) {
   hidden_keys_.refresh_all();
 }
 
-// A replica's data belonged to its primary. Its own replicas need a full resync.
+// A replica's data belonged to its primary. Its own replicas need a full resync, and its files must
+// not bring the keys back.
 void ClusterDriver::delete_all_keys() {
   Worker& main = node_.main_worker();
   auto old = std::make_shared<std::vector<std::shared_ptr<store::TableSet>>>();
@@ -427,6 +429,23 @@ void ClusterDriver::delete_all_keys() {
     node_.log_history().change_id();
   });
   main.loop().offload([old] { old->clear(); }, [] {});
+  // The data files follow the configuration. Otherwise a crash could leave an empty replica that
+  // seems to be ahead of its primary.
+  nodes_conf_.save([this, &main, emptied_at = node_.log().next()](const Result<>& saved) {
+    const Worker::Inside inside(main);
+    main.dispatcher().change_alone([&] {
+      node_.persistence().on_new_data();
+      // A logged flush is safe sooner than a new base. But it would also undo later writes, and
+      // the log of an active site goes to the other sites.
+      if (!saved || node_.log().next() != emptied_at || node_.policy().is_replica ||
+          node_.log_history().observer() != nullptr)
+        return node_.durability().on_new_data();
+      main.dispatcher().change(node_.keyspace().all_partitions(), [&] {
+        main.dispatcher().context().effects.instead({"FLUSHALL"});
+        main.dispatcher().log_effects(0);
+      });
+    });
+  });
 }
 
 void ClusterDriver::on_replaced_data() {

@@ -26,6 +26,12 @@ Result<> reply_ok(Call& call, const Result<>& done) {
   return {};
 }
 
+// A replica that leaves its shard replies when a restart would find it an empty primary.
+Result<> reply_after_leaving(Call& call, ClusterDriver& driver, bool was_replica,
+                             const Result<>& done) {
+  return done && was_replica ? cluster_save_configuration(call, driver) : reply_ok(call, done);
+}
+
 Result<> add_range(SlotSet& slots, SlotSet::Range range) {
   for (std::size_t slot = range.first; slot <= range.last; ++slot) {
     if (slots.has(static_cast<cluster::Slot>(slot)))
@@ -181,8 +187,9 @@ Result<> cluster_forget(Call& call, ClusterDriver& driver) {
 }
 
 Result<> cluster_replicate(Call& call, ClusterDriver& driver) {
+  const bool was_replica = !driver.state().self().is_primary();
   if (call.size() == 4 && call.is(2, "no") && call.is(3, "one"))
-    return reply_ok(call, driver.leave_shard());
+    return reply_after_leaving(call, driver, was_replica, driver.leave_shard());
   if (call.size() != 3) return fail("wrong number of arguments for 'cluster|replicate' command");
   TRY(const cluster::Node* node, node_arg(call, 2, driver));
   const cluster::NodeId id = node->id;
@@ -248,8 +255,9 @@ Result<> cluster_reset(Call& call, ClusterDriver& driver) {
   const bool is_hard = call.size() == 3 && call.is(2, "hard");
   if (call.size() > 3 || (call.size() == 3 && !is_hard && !call.is(2, "soft")))
     return fail(Errc::syntax);
+  const bool was_replica = !driver.state().self().is_primary();
   if (!driver.hidden_keys().are_all_that_is_left())
-    return reply_ok(call, reset_if_empty(driver, is_hard));
+    return reply_after_leaving(call, driver, was_replica, reset_if_empty(driver, is_hard));
   // The node looks empty, but may have the only saved copy of the keys that it has moved away.
   TRY(const DeferredReply client, defer_reply(call));
   driver.hidden_keys().when_that_ends([&driver, client, is_hard] {
