@@ -77,6 +77,7 @@ bool Users::remove(Bytes name) {
   CHECK(name != kDefaultName);
   const auto known = users_.find(name);
   if (known == users_.end()) return false;
+  known->second->change(Rights(grammar_));
   users_.erase(known);
   return true;
 }

@@ -3,8 +3,8 @@
 //
 // Vocabulary   A user is *limited* if there is a command, key or channel that it may not use.
 // Invariants   Sessions share their User, so changed rights apply to all its clients at once. A
-//              user that was removed stays unchanged in memory until its last client has
-//              disconnected.
+//              user that was removed stays in memory, without any rights, until its last client
+//              has disconnected.
 // Threads      Any thread may read inside the gate. Changes require exclusive access to the node.
 #pragma once
 

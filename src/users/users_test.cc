@@ -18,6 +18,7 @@ TEST(UsersTest, sessions_see_changed_rights_and_keep_a_removed_user) {
   EXPECT_FALSE(bob->is_limited);
   users.set("bob", Rights(users.grammar()));
   EXPECT_TRUE(bob->is_limited);
+  users.set("bob", Rights::unlimited(users.grammar()));
   EXPECT_TRUE(users.remove("bob"));
   EXPECT_FALSE(users.remove("bob"));
   EXPECT_EQ(bob->line(), "user bob off sanitize-payload resetchannels -@all");

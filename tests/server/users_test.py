@@ -162,6 +162,19 @@ def test_changed_rights_hold_for_clients_of_all_workers(nodes: Nodes):
     assert "user=bob" not in node.call("CLIENT", "LIST").decode()
 
 
+def test_a_user_that_deletes_itself_has_no_rights_in_the_rest_of_its_transaction(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("ACL", "SETUSER", "leaver", "on", "nopass", "~own", "+@all")
+    client = node.client()
+    client.call("AUTH", "leaver", "any")
+    replies = client.pipeline([
+        ("MULTI",), ("ACL", "DELUSER", "leaver"), ("SET", "own", 1), ("ACL", "SETUSER", "heir"),
+        ("EVAL", "return redis.call('SET', 'foreign', 1)", 0), ("EXEC",)])[-1]
+    assert replies[0] == 1 and all("NOPERM" in str(reply) for reply in replies[1:]), replies
+    assert client.is_closed_by_peer()
+    assert node.call("DBSIZE") == 0 and node.call("ACL", "USERS") == [b"default"]
+
+
 def test_rules_name_commands_as_they_were_before_they_were_renamed(nodes: Nodes):
     node = nodes.banyan(rename_command=("GET", "fetch"))
     node.call("ACL", "SETUSER", "bob", "on", ">x", "+get", "~a")

@@ -19,12 +19,9 @@ UserChanges changes_by(Call& call) {
   return {node_of(call), dispatch::dispatcher_of(call), call.session.id};
 }
 
-// If the change disconnects the calling client, that client gets its reply first. Until then it has
-// the rights of the default user.
+// If the change disconnects the calling client, that client gets its reply first.
 void finish(Call& call, const UserChanges& changes) {
-  if (!changes.closes_client()) return;
-  call.session.close_after_reply = true;
-  call.session.user = node_of(call).shared().users.default_user();
+  if (changes.closes_client()) call.session.close_after_reply = true;
 }
 
 Result<> set_user(Call& call) {
