@@ -405,3 +405,56 @@ def test_one_selector_must_allow_both_a_query_by_labels_and_its_keys(nodes: Node
         assert str(whole).startswith("NOPERM") and b"NOPERM" in part, (whole, part)
         node.call("ACL", "SETUSER", "app", "(~secret +ts.mget)")
         assert client.call("TS.MGET", "FILTER", "k=v") == [[b"secret", [], [1, "42"]]]
+
+
+def definition_of(node, key: str) -> tuple:
+    flat = node.call("TS.INFO", key)
+    info = dict(zip(map(str, flat[::2]), flat[1::2]))
+    return ([word.decode() for label in info["labels"] for word in label],
+            *(info[name] for name in ("retentionTime", "chunkSize", "chunkType", "duplicatePolicy",
+                                      "ignoreMaxTimeDiff")))
+
+
+def test_labels_may_have_the_names_of_options(nodes: Nodes):
+    primary, replica = nodes.banyan(**SETTINGS), nodes.banyan(**SETTINGS)
+    replica.follow(primary)
+    labels = ["retention", "30", "chunk_size", "64", "encoding", "utf8", "mode", "uncompressed",
+              "ignore", "1", "2", "timestamp", "DUPLICATE_POLICY", "sum", "on_duplicate", "max"]
+    primary.call("TS.CREATE", "altered")
+    defaults = definition_of(primary, "altered")[1:]
+    commands = [("TS.CREATE", "created"), ("TS.ALTER", "altered"), ("TS.ADD", "added", 1, 1),
+                ("TS.INCRBY", "raised", 1), ("TS.DECRBY", "lowered", 1)]
+    for command in commands:
+        primary.call(*command, "LABELS", *labels)
+    assert "BLOCK" in primary.error_of("TS.ADD", "added", 1, 2, "LABELS", *labels)
+    assert "a value for each name" in primary.error_of("TS.CREATE", "odd", "LABELS", "a", "b", "c")
+    nodes.wait_in_step(primary, replica)
+    primary.restart()
+    for node in (primary, replica):
+        for command in commands:
+            assert definition_of(node, command[1]) == (labels, *defaults), command
+
+
+def test_the_options_that_clients_append_to_the_labels_apply(nodes: Nodes):
+    node = nodes.banyan()
+    for number in (1, 2):
+        node.call("TS.ADD", "key", 1, number, "LABELS", "a", "b", "IGNORE", 5, 0.5,
+                  "ON_DUPLICATE", "sum")
+    labels, *_, ignored_interval = definition_of(node, "key")
+    assert (labels, ignored_interval) == (["a", "b"], 5)
+    assert float(node.call("TS.GET", "key")[1]) == 3
+
+
+def test_selected_labels_may_have_the_names_of_options(nodes: Nodes):
+    node = nodes.banyan()
+    names = [b"count", b"filter", b"latest", b"limit", b"aggregation", b"groupby", b"align"]
+    node.call("TS.CREATE", "raw")
+    node.call("TS.CREATE", "sums", "LABELS", *(word for name in names for word in (name, "yes")))
+    node.call("TS.CREATERULE", "raw", "sums", "AGGREGATION", "sum", 10)
+    node.call("TS.MADD", "raw", 0, 1, "raw", 10, 1, "raw", 20, 1)
+    shown = [[name, b"yes"] for name in names]
+    (_, labels, sample), = node.call("TS.MGET", "SELECTED_LABELS", *names, "FILTER", "count=yes")
+    assert (labels, sample[0]) == (shown, 10)
+    (_, labels, samples), = node.call("TS.MREVRANGE", "-", "+", "SELECTED_LABELS", *names,
+                                      "COUNT", 1, "FILTER", "count=yes")
+    assert (labels, [time for time, _ in samples]) == (shown, [10])

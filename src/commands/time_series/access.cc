@@ -33,14 +33,15 @@ Series& insert_series(Call& call, const store::Key& key, Series series) {
   return SeriesBody::of(entry->body());
 }
 
-void log_creation(Call& call, const Series& series) {
+// Every option precedes the labels, so that no server finds one among them (options.h).
+void log_definition(Call& call, Bytes command, const Series& series) {
   if (!call.effects().wanted()) return;
   const Options& it = series.options;
   const std::string retention = std::to_string(it.retention),
                     bytes = std::to_string(it.chunk_bytes),
                     interval = std::to_string(it.ignored_interval),
                     difference = format_double(it.ignored_difference);
-  std::vector<Bytes> words{"TS.CREATE", series.identity().name()};
+  std::vector<Bytes> words{command, series.identity().name()};
   const auto add = [&words](std::initializer_list<Bytes> more) { words.insert(words.end(), more); };
   add({"RETENTION", retention, "CHUNK_SIZE", bytes, "IGNORE", interval, difference});
   add({"ENCODING", it.is_uncompressed ? "UNCOMPRESSED" : "COMPRESSED"});

@@ -46,7 +46,7 @@ inline Series& writable(commands::Database& db, const commands::Database::Place&
 
 // The key must not exist.
 Series& insert_series(Call& call, const store::Key& key, Series series);
-// Logs a TS.CREATE with all options, so that a replica does not depend on its own settings.
-void log_creation(Call& call, const Series& series);
+// Logs a TS.CREATE or TS.ALTER with all options, so that a replica needs no settings of its own.
+void log_definition(Call& call, Bytes command, const Series& series);
 
 }  // namespace banyan::series_commands

@@ -1,5 +1,7 @@
 #include "commands/time_series/options.h"
 
+#include <algorithm>
+
 namespace banyan::series_commands {
 namespace {
 
@@ -73,13 +75,39 @@ constexpr OptionReader kOptionReaders[] = {{"RETENTION", read_retention},
 
 }  // namespace
 
-OptionWords::OptionWords(Bytes command, Words words)
-    : command_(command), words_(words), labels_at_(find("LABELS")) {}
+OptionWords::OptionWords(const Call& call, std::size_t first)
+    : command_(call.spec.name),
+      words_(call.words.subspan(first)),
+      is_replayed_(call.is_replayed()) {
+  labels_at_ = find("LABELS");
+  labels_end_ = is_replayed_ || !has_labels() ? words_.size() : find_end_of_labels();
+}
 
 std::size_t OptionWords::find(Bytes name) const {
-  std::size_t at = 0;
-  while (at < words_.size() && !equals_ignoring_case(words_[at], name)) ++at;
-  return at;
+  for (std::size_t at = 0; at < words_.size(); ++at) {
+    const bool is_label = !is_replayed_ && at > labels_at_ && at < labels_end_;
+    if (!is_label && equals_ignoring_case(words_[at], name)) return at;
+  }
+  return words_.size();
+}
+
+std::size_t OptionWords::find_end_of_labels() const {
+  Words labels = words_.subspan(labels_at_ + 1);
+  if (command_ == "ts.add" && labels.size() >= 2 && labels.last(2)[0] == "ON_DUPLICATE" &&
+      config::parse_duplicate_policy(labels.back()))
+    labels = labels.first(labels.size() - 2);
+  if (labels.size() >= 3 && labels.size() % 2 == 1 &&
+      equals_ignoring_case(labels.last(3)[0], "IGNORE"))
+    labels = labels.first(labels.size() - 3);
+  return labels_at_ + 1 + labels.size();
+}
+
+bool OptionWords::has_ambiguous_labels() const {
+  return std::ranges::any_of(words_.subspan(labels_at_), [](Bytes word) {
+    return std::ranges::any_of(kOptionReaders, [word](const OptionReader& option) {
+      return equals_ignoring_case(word, option.name);
+    });
+  });
 }
 
 std::optional<Words> OptionWords::after(Bytes name) const {
@@ -88,8 +116,10 @@ std::optional<Words> OptionWords::after(Bytes name) const {
 }
 
 Result<std::string> OptionWords::packed_labels() const {
+  if (has_labels() && !is_replayed_ && (labels_end_ - labels_at_) % 2 == 0)
+    return refuse("LABELS needs a value for each name, and must come after the other options");
   std::string packed;
-  for (std::size_t at = labels_at_ + 1; at + 1 < words_.size(); at += 2) {
+  for (std::size_t at = labels_at_ + 1; at + 1 < labels_end_; at += 2) {
     const Bytes name = words_[at], value = words_[at + 1];
     if (name.empty() || value.empty() || value.find_first_of("(),") != Bytes::npos)
       return refuse("Couldn't parse LABELS");

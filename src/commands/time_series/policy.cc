@@ -49,7 +49,7 @@ Series& open_destination(Call& call, const store::Key& key, const Series& source
     time_series::Identity::append_text(labels, text);
   made.set_labels(labels);
   Series& destination = insert_series(call, key, std::move(made));
-  log_creation(call, destination);
+  log_definition(call, "TS.CREATE", destination);
   return destination;
 }
 
@@ -62,7 +62,7 @@ Result<Series*> create_with_policy(Call& call, Series series) {
     for (const CompactionPolicy& policy : policies)
       TRY_DO(check_destination(call, call.db.key(destination_name(call.arg(1), policy))));
   Series& source = insert_series(call, call.key(), std::move(series));
-  log_creation(call, source);
+  log_definition(call, "TS.CREATE", source);
   for (const CompactionPolicy& policy : policies) {
     const std::string name = destination_name(call.arg(1), policy);
     const store::Key key = call.db.key(name);

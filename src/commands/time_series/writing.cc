@@ -20,18 +20,23 @@ using time_series::Added;
 
 const Options& defaults_of(const Call& call) { return call.db.context().time_series.defaults; }
 
+// Only a series from an old file of Redis has no policy of its own.
+DuplicatePolicy policy_of(const Call& call, const Series& series) {
+  const DuplicatePolicy own = series.options.on_duplicate;
+  return own != DuplicatePolicy::unset ? own : defaults_of(call).on_duplicate;
+}
+
 Result<> create_series(Call& call) {
-  TRY(Series series,
-      OptionWords(call.spec.name, call.words.subspan(2)).make_series(defaults_of(call)));
+  TRY(Series series, OptionWords(call, 2).make_series(defaults_of(call)));
   if (call.db.place(call.key())) return refuse("key already exists");
-  log_creation(call, insert_series(call, call.key(), std::move(series)));
+  log_definition(call, "TS.CREATE", insert_series(call, call.key(), std::move(series)));
   call.db.changed(call.key(), EventKind::module, "ts.create");
   call.reply.ok();
   return {};
 }
 
 Result<> alter_series(Call& call) {
-  const OptionWords words(call.spec.name, call.words.subspan(2));
+  const OptionWords words(call, 2);
   TRY(const std::string labels, words.packed_labels());
   TRY_DO(words.applied_to({}));
   TRY(const Database::Place place, find_to_change(call, call.key()));
@@ -45,6 +50,10 @@ Result<> alter_series(Call& call) {
     place.table->note_value(*place.entry());
   }
   call.db.changed(call.key(), EventKind::module, "ts.alter");
+  if (words.has_ambiguous_labels()) {
+    series.options.on_duplicate = policy_of(call, series);
+    log_definition(call, "TS.ALTER", series);
+  }
   call.reply.ok();
   return {};
 }
@@ -78,12 +87,6 @@ Result<Sample> parse_sample(const Call& call, std::size_t at) {
   if (!time) return refuse("invalid timestamp");
   if (*time < 0) return refuse("invalid timestamp, must be a nonnegative integer");
   return Sample{*time, *value};
-}
-
-// Only a series from an old file of Redis has no policy of its own.
-DuplicatePolicy policy_of(const Call& call, const Series& series) {
-  const DuplicatePolicy own = series.options.on_duplicate;
-  return own != DuplicatePolicy::unset ? own : defaults_of(call).on_duplicate;
 }
 
 // Returns false if the sample has changed nothing.
@@ -123,7 +126,7 @@ Result<> add(Call& call) {
   Series* series = place ? &writable(call.db, place) : nullptr;
   std::optional<DuplicatePolicy> wanted;
   if (call.size() > 4 || !place) [[unlikely]] {
-    const OptionWords words(call.spec.name, call.words.subspan(4));
+    const OptionWords words(call, 4);
     TRY(wanted, words.on_duplicate());
     if (!place) {
       TRY(Series made, words.make_series(defaults_of(call)));
@@ -219,7 +222,7 @@ Result<> increment(Call& call) {
   if (place && place.entry()->type() != SeriesBody::kType) return wrong_type();
   const std::optional<double> step = parse_double(call.arg(2));
   if (!step) return refuse("invalid increase/decrease value");
-  const OptionWords words(call.spec.name, call.words.subspan(3));
+  const OptionWords words(call, 3);
   TRY(const Timestamp time, time_of_increment(call, words));
   Series* series = place ? &writable(call.db, place) : nullptr;
   if (!place) {

@@ -45,18 +45,36 @@ std::size_t find_word(Words words, std::size_t from, Bytes wanted) {
   return from;
 }
 
-// Returns the position after the labels.
+// Returns the position of the option FILTER, or the end. A label may have the same name, but no
+// condition follows that.
+std::size_t find_filter(Words words) {
+  for (std::size_t at = 0; at + 1 < words.size(); ++at)
+    if (equals_ignoring_case(words[at], "FILTER") && words[at + 1].contains('=')) return at;
+  return find_word(words, 0, "FILTER");
+}
+
+// Among the names of labels, a word is an option only if the arguments of that option follow it.
+bool begins_with_range_option(Words words) {
+  const auto is = [&](std::size_t at, Bytes name) {
+    return at < words.size() && equals_ignoring_case(words[at], name);
+  };
+  const auto is_number = [&](std::size_t at) {
+    return at < words.size() && parse_double(words[at]).has_value();
+  };
+  if (is(0, "COUNT") || is(0, "FILTER_BY_VALUE") || is(0, "FILTER_BY_TS")) return is_number(1);
+  if (is(0, "AGGREGATION")) return is_number(2);
+  if (is(0, "ALIGN"))
+    return is_number(1) || is(1, "-") || is(1, "+") ||
+           ((is(1, "START") || is(1, "END")) && (is(2, "AGGREGATION") || is(2, "COUNT")));
+  return is(0, "GROUPBY") && is(2, "REDUCE");
+}
+
+// `words` end before FILTER. Returns the position after the labels.
 Result<std::size_t> read_shown_labels(Words words, std::size_t at, LabelQuery& query) {
   constexpr std::size_t kShownMax = 50;
-  constexpr Bytes kEnds[] = {"WITHLABELS", "AGGREGATION",     "LIMIT",        "GROUPBY", "REDUCE",
-                             "FILTER",     "FILTER_BY_VALUE", "FILTER_BY_TS", "COUNT"};
   query.shown_labels.clear();
-  for (; at < words.size() && find_word(kEnds, 0, words[at]) == std::size(kEnds); ++at) {
-    // As in Redis, these are options, although they are shown as labels too.
-    if (equals_ignoring_case(words[at], "LATEST")) query.range.wants_latest = true;
-    if (equals_ignoring_case(words[at], "ALIGN") && at + 2 < words.size() &&
-        !query.shown_labels.empty() && equals_ignoring_case(words[at + 2], "AGGREGATION"))
-      break;
+  for (; at < words.size() && !equals_ignoring_case(words[at], "WITHLABELS"); ++at) {
+    if (query.kind == LabelQuery::Kind::range && begins_with_range_option(words.subspan(at))) break;
     query.shown_labels.push_back(words[at]);
   }
   if (query.shown_labels.size() > kShownMax) return refuse("reached max size for SELECT_LABELS");
@@ -68,10 +86,11 @@ Result<std::size_t> read_shown_labels(Words words, std::size_t at, LabelQuery& q
 Result<std::size_t> read_options(Words words, RangeParser* range, LabelQuery& query) {
   std::size_t at = range != nullptr ? 3 : 1;
   const auto is = [&](Bytes name) { return equals_ignoring_case(words[at], name); };
-  while (at < words.size() && !is("FILTER")) {
+  const std::size_t filter = at + find_filter(words.subspan(at));
+  while (at < filter) {
     if (is("SELECTED_LABELS")) {
-      TRY(at, read_shown_labels(words, at + 1, query));
-    } else if (is("GROUPBY") && find_word(words, at, "FILTER") < words.size()) {
+      TRY(at, read_shown_labels(words.first(filter), at + 1, query));
+    } else if (is("GROUPBY") && filter < words.size()) {
       return refuse("GROUPBY should always come after filter");
     } else if (range != nullptr && !is("WITHLABELS")) {
       TRY(at, range->read_option(at, query.range));
@@ -83,7 +102,7 @@ Result<std::size_t> read_options(Words words, RangeParser* range, LabelQuery& qu
   }
   if (query.shows_all_labels && !query.shown_labels.empty())
     return refuse("cannot accept WITHLABELS and SELECT_LABELS together");
-  return at;
+  return at == filter ? filter : words.size();  // an option may have taken FILTER for its argument
 }
 
 // `words` begin with GROUPBY.
