@@ -219,7 +219,7 @@ spec:
                     maxLength: 60
                     pattern: *period
                     x-kubernetes-validations:
-                    - rule: "!self.matches('^0*([0-5]?[0-9]|60) ?m ?$')"
+                    - rule: "!self.matches('[0-9] ?m ?([0-9]|$)') || self.matches('[0-9] ?(h|hrs?|hours?) ?[0-9]+ ?m|[0-9] ?m ?[0-9]+ ?s')"
                       message: m is ambiguous here; write min for minutes, or mo for months
                   newSource: {description: Continue the backups in this destination although they were taken from other data., type: boolean}
                   claim: {type: string}

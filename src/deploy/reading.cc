@@ -51,15 +51,14 @@ Duration read_period(const Keys& keys, Bytes key, std::string& text) {
   return std::chrono::milliseconds(std::min(ms.value_or(0), kMillisecondsMax));
 }
 
-// Other backup programs read m as months, and a mistake here removes the backups. On Kubernetes the
-// schema refuses such a value, but only when it is new, so that an upgrade stops no resource.
-void refuse_ambiguous_retention(const Keys& keys, Bytes text) {
-  constexpr std::uint64_t kMonthsMax = 60;
-  const auto count = parse_unsigned(trim(text.substr(0, text.size() - 1)));
-  if (text.ends_with('m') && count && *count <= kMonthsMax)
-    keys.refuse("keep",
-                fmt::format("'{0}' is ambiguous. Write {1}min for minutes, or {1}mo for months.",
-                            text, *count));
+// On Kubernetes the schema refuses an ambiguous value, but only when it is new, so that an upgrade
+// stops no resource. An old one gets the meaning that removes fewer backups.
+void read_retention(const Keys& keys, Platform platform, std::string& text) {
+  (void)read_period(keys, "keep", text);
+  if (!options::parse_period(text)) return;
+  if (platform == Platform::kubernetes) text = options::with_clear_units(text, "mo");
+  if (const auto ms = options::parse_retention(text); !ms)
+    keys.refuse("keep", ms.error().describe() + ".");
 }
 
 bool is_true(const Keys& keys, Bytes key) { return keys.choice(key, {"false", "true"}) == 1; }
@@ -286,8 +285,7 @@ void read_backup(const Keys& keys, Platform platform, Description& out) {
   section->text("schedule", backup.schedule);
   if (const auto parsed = options::parse_crontab(backup.schedule); !parsed)
     section->refuse("schedule", parsed.error().describe() + ".");
-  (void)read_period(*section, "keep", backup.keep);
-  if (platform == Platform::machines) refuse_ambiguous_retention(*section, backup.keep);
+  read_retention(*section, platform, backup.keep);
 }
 
 void read_start(const Keys& keys, Description& out) {

@@ -12,7 +12,7 @@ from backup.ledger import Ledger, url
 from backup.log_test import QUICK
 from backup.s3_test import IS_SOAK
 from lib import peers
-from lib.backup import Destination, Recorder
+from lib.backup import Destination, Recorder, backup_program
 from lib.fake_s3 import FakeS3
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.wait import wait_until
@@ -20,11 +20,22 @@ from lib.wait import wait_until
 YEARLY = ("--schedule", "0 0 29 2 *")
 
 
+def test_a_retention_that_may_mean_months_or_minutes_is_refused(nodes: Nodes):
+    source, destination = peers.start(nodes, "banyan"), Destination(nodes)
+    recording = [url(source), "--to", destination.place]
+    for action in (["prune", destination.place], ["create", *recording], ["run", *recording]):
+        for period, months in (("2m", "2mo"), ("120 m", "120 mo"), ("1y6m3d12h", "1y6mo3d12h")):
+            done = backup_program(*action, "--keep", period)
+            assert done.returncode == 2 and f"{months} for months" in done.stderr, done
+    for period in ("2min", "2mo", "1h30m", "5m30s"):
+        destination.succeed("create", url(source), "--keep", period)
+
+
 def test_prune_needs_a_second_clock_and_an_intact_backup(nodes: Nodes):
     source, destination = peers.start(nodes, "banyan"), Destination(nodes)
     calendar = back_up_on(destination, source, -9, 300, -8, -7, -1)
-    done = destination.attempt("prune", "--keep", "6m", "--dry-run")
-    assert "Would remove 4 backups" in done.stdout and "6m means 6 minutes" in done.stderr, done
+    done = destination.attempt("prune", "--keep", "6min", "--dry-run")
+    assert "Would remove 4 backups" in done.stdout and "the last 6 minutes" in done.stderr, done
     assert "Removed 0 backups" in destination.succeed("prune", "--keep", "6 months")
     calendar.shift(31 * DAY)
     assert "31 days ahead" in destination.fail("prune", "--keep", "14d")

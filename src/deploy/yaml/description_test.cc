@@ -97,6 +97,7 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"backup: {to: /b, schedule: 0 0 30 2 *}",
        "line 3: backup.schedule: the schedule matches no"},
       {"backup: {to: /b, keep: 6m}", "line 3: backup.keep: '6m' is ambiguous. Write 6min"},
+      {"backup: {to: /b, keep: 1y6m}", "line 3: backup.keep: '1y6m' is ambiguous. Write 1y6min"},
       {"backup: {to: /b, keep: 6}", "line 3: backup.keep: '6' is not a period"},
       {"backup: {to: 's3://'}", "line 3: backup.to: the name of a bucket"},
       {"backup: {to: 's3://b', endpoint: store}", "line 3: backup.endpoint: https://host"},
@@ -117,7 +118,7 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
     EXPECT_TRUE(refused.error().text().starts_with(start)) << refused.error().text();
     EXPECT_FALSE(refused.error().text().contains("secret"));
   }
-  for (const Bytes keep : {"6mo", "6min", "90m", "2 weeks", "1h30m"})
+  for (const Bytes keep : {"6mo", "6min", "90min", "2 weeks", "1h30m"})
     EXPECT_TRUE(described(fmt::format("{}backup: {{to: /b, keep: {}}}\n", kStart, keep))) << keep;
   EXPECT_TRUE(described("name: a\nmachines: [a:7000]\n").error().text().contains("key 'port'"));
   EXPECT_TRUE(described("name: a\nmachines: [a, b, A]\n").error().text().contains("listed twice"));

@@ -19,8 +19,8 @@ Result<> verify_backups(const Repository& repository, const CommandLine& told);
 Result<> prune_backups(const Repository& repository, const CommandLine& told);
 Result<> restore(const Repository& repository, const CommandLine& told);
 
-// Says what --keep means, before anything is removed. It fails if the user interrupts.
-Result<> explain_retention(Console& console, const CommandLine& told);
+// Says what --keep means, before anything is removed.
+void explain_retention(Console& console, const CommandLine& told);
 // Where the log is kept while it is replayed, if there is no data directory for it.
 std::string temporary_directory();
 // Writes to standard output.

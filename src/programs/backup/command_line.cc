@@ -74,11 +74,11 @@ options::Section keeping_options(CommandLine& told) {
           .options = {{.name = "--keep",
                        .value = "PERIOD",
                        .help = "Remove the backups that are not needed to restore the last PERIOD, "
-                               "such as 36h, 14d or 6mo; m means minutes. By default, all backups "
+                               "such as 90min, 36h, 14d or 6mo. By default, all backups "
                                "are kept. The last verified backup is never removed.",
                        .set = [&told](const options::Given& given) {
                          told.keep_text = given.value();
-                         return store_parsed(told.keep_ms, parse_period)(given);
+                         return store_parsed(told.keep_ms, options::parse_retention)(given);
                        }}}};
 }
 

@@ -1,8 +1,6 @@
 // The command prune.
 #include <fmt/core.h>
 
-#include <thread>
-
 #include "base/amounts.h"
 #include "programs/backup/actions.h"
 #include "programs/backup/recording/pruning.h"
@@ -10,32 +8,14 @@
 
 namespace banyan::backup {
 
-// In other backup programs, the unit m means months.
-Result<> explain_retention(Console& console, const CommandLine& told) {
-  constexpr Duration kTimeToInterrupt = 10s, kStep = 100ms;
-  const std::string& text = told.keep_text;
-  if (!told.keep_ms) return {};
-  const std::string period = exact_period_text(*told.keep_ms);
-  if (!text.ends_with('m')) {
-    if (told.action != Action::create)
-      console.say(fmt::format("--keep {} keeps the last {} restorable", text, period));
-    return {};
-  }
-  console.say(fmt::format(
-      "warning: --keep {0} means {1}, and older backups will be removed; write {0}o for months, or "
-      "{0}in to avoid this warning",
-      text, period));
-  if (!console.is_terminal() || told.is_dry) return {};
-  console.say(fmt::format("press Ctrl-C within {} s if you meant months", kTimeToInterrupt / 1s));
-  for (Duration waited{}; waited < kTimeToInterrupt; waited += kStep) {
-    std::this_thread::sleep_for(kStep);
-    if (console.is_stopping) return fail(Errc::closed, "interrupted");
-  }
-  return {};
+void explain_retention(Console& console, const CommandLine& told) {
+  if (!told.keep_ms || told.action == Action::create) return;
+  console.say(fmt::format("--keep {} keeps the last {} restorable", told.keep_text,
+                          exact_period_text(*told.keep_ms)));
 }
 
 Result<> prune_backups(const Repository& repository, const CommandLine& told) {
-  TRY_DO(explain_retention(repository.console, told));
+  explain_retention(repository.console, told);
   TRY(const std::optional<WriterRecord> writer, read_last_writer(repository.destination));
   TRY(const std::vector<StoredObject> descriptions, repository.destination.list("backups"));
   if (!writer && descriptions.empty()) return fail("the destination has no backup");

@@ -213,7 +213,7 @@ Result<> request_backup(const Repository& repository) {
 
 Result<> record(const Repository& repository, const CommandLine& told) {
   if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
-  TRY_DO(explain_retention(repository.console, told));
+  explain_retention(repository.console, told);
   Recording recording(repository, told);
   return told.action == Action::create ? recording.create() : recording.run();
 }
