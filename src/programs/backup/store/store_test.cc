@@ -17,10 +17,29 @@ TEST(BackupTimes, are_read_in_every_documented_form) {
                            "2026-12-30T08:10:41.0009-0530", "2026-12-30 13:40:41 UTC", "2h ago",
                            "120 minutes ago", "1 hour 59min60s ago"})
     EXPECT_EQ(parse_time(text, kTime + 7'200'000).value_or(0), kTime) << text;
+  EXPECT_EQ(compact_time_text(kTime + 999), "20261230T134041Z");
+  EXPECT_EQ(parse_time("2026-12-30T15:40,25 +02", 0).value_or(0), kTime - 41'000 + 250);
   EXPECT_EQ(parse_time("1798638041.25", 0).value_or(0), kTime + 250);
-  for (const Bytes text :
-       {"", "2026-12-30", "2026-02-30T00:00Z", "2026-00-10T00:00Z", "2 ago", "2ms ago", " ago",
-        "1h, ago", "2026-12-30T24:00Z", "2026-12-30T13:40:41+1", "1798638041000", "12:30"})
+  for (const Bytes text : {"",
+                           "2026-12-30",
+                           "2026-02-30T00:00Z",
+                           "2026-00-10T00:00Z",
+                           "2 ago",
+                           "2ms ago",
+                           " ago",
+                           "1h, ago",
+                           "2026-12-30T24:00Z",
+                           "2026-12-30T13:40:41+1",
+                           "1798638041000",
+                           "12:30",
+                           "2026-1-30T13:40Z",
+                           "2026-12-30T1:40Z",
+                           "2026-12-30T13:60Z",
+                           "2026-12-30T13:40:60Z",
+                           "2026-12-30T13:40:4Z",
+                           "2026-12-30T13:40+24",
+                           "2026-12-30T13:40+01:",
+                           "2026-12-30T13:40+0160"})
     EXPECT_FALSE(parse_time(text, kTime)) << text;
 }
 

@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
+#include <chrono>
 #include <ctime>
+#include <format>
+#include <spanstream>
 
 #include "base/amounts.h"
 #include "base/number.h"
@@ -13,14 +15,10 @@
 namespace banyan::backup {
 namespace {
 
-constexpr std::int64_t kMinuteMs = 60'000, kHourMs = 60 * kMinuteMs, kDayMs = 24 * kHourMs;
+namespace chrono = std::chrono;
 
-std::string in_utc(UnixMs time, const char* format) {
-  const std::time_t seconds = time / 1000;
-  std::tm fields{};
-  std::array<char, 64> text{};
-  if (::gmtime_r(&seconds, &fields) == nullptr) return "?";
-  return {text.data(), std::strftime(text.data(), text.size(), format, &fields)};
+chrono::sys_time<chrono::milliseconds> time_point_of(UnixMs time) {
+  return chrono::sys_time<chrono::milliseconds>(chrono::milliseconds(time));
 }
 
 bool skip(Bytes& text, Bytes marks) {
@@ -29,21 +27,31 @@ bool skip(Bytes& text, Bytes marks) {
   return true;
 }
 
-bool take_digits(Bytes& text, std::size_t count, int most, int& number) {
-  if (text.size() < count) return false;
-  number = 0;
-  for (const char digit : text.substr(0, count)) {
-    if (digit < '0' || digit > '9') return false;
-    number = number * 10 + (digit - '0');
-  }
-  text.remove_prefix(count);
-  return number <= most;
+// Takes a field of exactly `size` characters. By itself, std::chrono accepts fewer digits too.
+template <class Field>
+bool take_field(Bytes& text, std::size_t size, const char* format, Field& field) {
+  if (text.size() < size) return false;
+  std::ispanstream in(text.substr(0, size));
+  text.remove_prefix(size);
+  return chrono::from_stream(in, format, field) && in.rdbuf()->in_avail() <= 0;
 }
 
-// Takes the digits after a decimal point, and returns the whole milliseconds in them.
+// Takes two digits. A duration of std::chrono has no upper limit of its own.
+bool take_clock_field(Bytes& text, const char* format, chrono::seconds limit,
+                      chrono::seconds& sum) {
+  chrono::seconds field{};
+  if (!take_field(text, 2, format, field) || field >= limit) return false;
+  sum += field;
+  return true;
+}
+
+// Takes any number of digits after a decimal point, and returns the whole milliseconds in them.
 int take_fraction(Bytes& text) {
-  int ms = 0, digit = 0;
-  for (int weight = 100; take_digits(text, 1, 9, digit); weight /= 10) ms += digit * weight;
+  int ms = 0;
+  for (int weight = 100; !text.empty() && text[0] >= '0' && text[0] <= '9'; weight /= 10) {
+    ms += (text[0] - '0') * weight;
+    text.remove_prefix(1);
+  }
   return ms;
 }
 
@@ -55,45 +63,62 @@ std::optional<UnixMs> parse_seconds(Bytes text) {
   return static_cast<UnixMs>(*seconds) * 1000 + ms;
 }
 
+// Reads "Z", "UTC", "+01", "-0530" or "+01:00".
+std::optional<chrono::seconds> parse_offset(Bytes text) {
+  if (text == "Z" || text == "UTC") return 0s;
+  const int sign = text.starts_with('-') ? -1 : 1;
+  if (!skip(text, "+-")) return std::nullopt;
+  chrono::seconds offset{};
+  if (!take_clock_field(text, "%H", 24h, offset) ||
+      ((skip(text, ":") || !text.empty()) && !take_clock_field(text, "%M", 1h, offset)) ||
+      !text.empty())
+    return std::nullopt;
+  return sign * offset;
+}
+
+// The C library is asked, because std::chrono::current_zone() ignores the variable TZ.
+chrono::sys_seconds from_local_time(chrono::sys_seconds shown) {
+  const std::time_t seconds = shown.time_since_epoch().count();
+  std::tm fields{};
+  ::gmtime_r(&seconds, &fields);
+  fields.tm_isdst = -1;
+  return chrono::sys_seconds(chrono::seconds(std::mktime(&fields)));
+}
+
 std::optional<UnixMs> parse_date(Bytes text) {
-  std::tm at{};
-  if (!(take_digits(text, 4, 9999, at.tm_year) && skip(text, "-") &&
-        take_digits(text, 2, 12, at.tm_mon) && skip(text, "-") &&
-        take_digits(text, 2, 31, at.tm_mday) && skip(text, "T ") &&
-        take_digits(text, 2, 23, at.tm_hour) && skip(text, ":") &&
-        take_digits(text, 2, 59, at.tm_min)) ||
-      (skip(text, ":") && !take_digits(text, 2, 59, at.tm_sec)))
+  chrono::year_month_day day{};
+  chrono::seconds clock{};
+  if (!take_field(text, 10, "%F", day) || !day.ok() || !skip(text, "T ") ||
+      !take_clock_field(text, "%H", 24h, clock) || !skip(text, ":") ||
+      !take_clock_field(text, "%M", 1h, clock) ||
+      (skip(text, ":") && !take_clock_field(text, "%S", 1min, clock)))
     return std::nullopt;
   const int ms = skip(text, ".,") ? take_fraction(text) : 0;
-  at.tm_year -= 1900;
-  const int month = --at.tm_mon;
-  at.tm_isdst = -1;
-  text = trim(text);
-  const bool is_local = text.empty(), is_west = text.starts_with('-');
-  int hours = 0, minutes = 0;
-  if (!is_local && text != "Z" && text != "UTC") {
-    if (!skip(text, "+-") || !take_digits(text, 2, 23, hours)) return std::nullopt;
-    if ((skip(text, ":") || !text.empty()) && (!take_digits(text, 2, 59, minutes) || !text.empty()))
-      return std::nullopt;
+  chrono::sys_seconds time = chrono::sys_days(day) + clock;
+  if (text = trim(text); text.empty()) {
+    time = from_local_time(time);
+  } else if (const std::optional<chrono::seconds> offset = parse_offset(text)) {
+    time -= *offset;
+  } else {
+    return std::nullopt;
   }
-  const std::time_t seconds = is_local ? std::mktime(&at) : ::timegm(&at);
-  if (at.tm_mon != month) return std::nullopt;  // that month has no such day
-  return seconds * 1000 + ms + (is_west ? 1 : -1) * (hours * kHourMs + minutes * kMinuteMs);
+  return time.time_since_epoch() / 1ms + ms;
 }
 
 }  // namespace
 
-std::string time_text(UnixMs time) {
-  return fmt::format("{}.{:03}Z", in_utc(time, "%Y-%m-%dT%H:%M:%S"), time % 1000);
+std::string time_text(UnixMs time) { return std::format("{:%FT%T}Z", time_point_of(time)); }
+
+std::string compact_time_text(UnixMs time) {
+  return std::format("{:%Y%m%dT%H%M%S}Z", chrono::floor<chrono::seconds>(time_point_of(time)));
 }
 
-std::string compact_time_text(UnixMs time) { return in_utc(time, "%Y%m%dT%H%M%SZ"); }
-
 std::string period_text(std::int64_t ms) {
-  if (ms < 2 * kMinuteMs) return fmt::format("{} s", (ms + 500) / 1000);
-  if (ms < 2 * kHourMs) return fmt::format("{} min", ms / kMinuteMs);
-  if (ms < 2 * kDayMs) return fmt::format("{} h", ms / kHourMs);
-  return fmt::format("{} days", ms / kDayMs);
+  const chrono::milliseconds period(ms);
+  if (period < 2min) return fmt::format("{} s", (period + 500ms) / 1s);
+  if (period < 2h) return fmt::format("{} min", period / 1min);
+  if (period < 48h) return fmt::format("{} h", period / 1h);
+  return fmt::format("{} days", period / 24h);
 }
 
 std::string size_text(std::uint64_t bytes) {
