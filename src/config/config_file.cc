@@ -57,8 +57,22 @@ Settings default_settings(bool sentinel_mode) {
 
 bool is_obsolete(Bytes name) {
   constexpr Bytes kNames[] = {"list-max-ziplist-entries", "list-max-ziplist-value",
-                              "lua-replicate-commands"};
+                              "lua-replicate-commands", "lua-legacy-results", "replicas-have-json"};
   return std::ranges::any_of(kNames, [&](Bytes old) { return equals_ignoring_case(name, old); });
+}
+
+// To ignore these two settings while they are on would change what the server does.
+static Result<> check_obsolete(Bytes name, Bytes value) {
+  if (equals_ignoring_case(value, "no")) return {};
+  if (name == "replicas-have-json")
+    return fail(
+        "This setting has been removed. Add 'json' to 'replicas-have-modules', and remove this "
+        "line");
+  if (name == "lua-legacy-results")
+    return fail(
+        "This setting has been removed. Correct the scripts as the changelog describes, and remove "
+        "this line");
+  return {};
 }
 
 Result<std::string> ConfigReader::open(const std::string& path) {
@@ -169,7 +183,7 @@ Result<> ConfigReader::run(std::vector<std::string> words, const Place& place) {
   const std::string name = lower(words.front());
   words.erase(words.begin());
   if (const Setting* setting = find_setting(name)) return run_setting(*setting, words, place);
-  if (is_obsolete(name) && words.size() == 1) return {};
+  if (is_obsolete(name) && words.size() == 1) return check_obsolete(name, words[0]);
   return run_other(name, words, place);
 }
 

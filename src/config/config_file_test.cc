@@ -79,6 +79,15 @@ TEST_F(ConfigFileTest, old_directives_without_meaning_are_accepted) {
   expect_error("lua-replicate-commands", "Bad directive or wrong number of arguments");
 }
 
+TEST_F(ConfigFileTest, a_removed_setting_stops_the_start_only_if_it_is_on) {
+  EXPECT_EQ(error("replicas-have-json no\nlua-legacy-results no\n"), "no error");
+  EXPECT_TRUE(error("port 1\nreplicas-have-json yes\n")
+                  .ends_with("at line 2 of /r.conf\n>>> 'replicas-have-json yes'\nThis setting has "
+                             "been removed. Add 'json' to 'replicas-have-modules', and remove this "
+                             "line"));
+  EXPECT_TRUE(error("LUA-LEGACY-RESULTS yes\n").contains("Correct the scripts"));
+}
+
 TEST_F(ConfigFileTest, errors_name_file_line_and_text) {
   EXPECT_EQ(error("port 1\n\n  nonsense  1 \n"),
             "*** FATAL CONFIG FILE ERROR (Redis 8.8.0) ***\n"

@@ -116,7 +116,8 @@ constexpr Setting kTable[] = {
                     .several = true},
      .flags = Flag::several_words,
      .summary = "Declares which modules all replicas that run Redis have, so that they may follow "
-                "while filters and t-digests (`bf`) or time series (`timeseries`) exist."},
+                "while filters and t-digests (`bf`), time series (`timeseries`) or documents "
+                "(`json`) exist. With `rdb-format valkey`, `json` also admits Valkey."},
     {.name = "replica-lazy-flush",
      .aliases = {{{"slave-lazy-flush"}}},
      .kind = boolean<In<&Replication::lazy_flush>>(),
