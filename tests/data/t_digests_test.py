@@ -81,7 +81,6 @@ def first_reply_to(primary: Node, *capabilities: str) -> str:
 
 
 def test_a_replica_needs_the_capability_or_the_setting(nodes: Nodes):
-    earlier_banyan = ("history", "filters", "rdb-14")
     for creation in (("TDIGEST.CREATE", "key"), ("BF.ADD", "key", "item")):
         primary = nodes.banyan(repl_diskless_sync="no")
         primary.call(*creation)
@@ -89,9 +88,6 @@ def test_a_replica_needs_the_capability_or_the_setting(nodes: Nodes):
                                   ("bf", "FULLRESYNC")):
             primary.call("CONFIG", "SET", "replicas-have-modules", modules)
             assert first_reply_to(primary) == expected, (creation, modules)
-            # The setting says nothing about a replica of Banyan.
-            has_type = creation[0] == "BF.ADD"
-            assert (first_reply_to(primary, *earlier_banyan) == "FULLRESYNC") == has_type
         wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "all have left")
 
 
@@ -100,4 +96,4 @@ def test_the_setting_does_not_cover_top_k_lists(nodes: Nodes):
     primary.call("TOPK.RESERVE", "key", 3)
     assert first_reply_to(primary) == "NOMASTERLINK"
     wait_until(lambda: "has top-k lists" in primary.log(), "the log says why")
-    assert first_reply_to(primary, "history", "filters", "rdb-14") == "FULLRESYNC"
+    assert first_reply_to(primary, "history", "filters", "banyan-indexes-2") == "FULLRESYNC"

@@ -313,11 +313,11 @@ def test_a_redis_with_a_json_module_may_follow_until_it_loses_the_module(nodes: 
     old = Old(nodes, f"loadmodule {module}", "enable-module-command yes")
     try:
         said = old.take_over("--yes")
-        assert "does not load" not in said and "replicas-have-json yes" in old.ours.read_text()
+        assert "does not load" not in said and "replicas-have-modules json" in old.ours.read_text()
         old.take_over("--back")
         with Client(int(re.findall(r"its replica on port (\d+)", said)[0])) as redis:
             redis.call("MODULE", "UNLOAD", "ReJSON")
-        assert "has no JSON module" in old.take_over("--back", "--yes", status=1)
+        assert "lacks the module json" in old.take_over("--back", "--yes", status=1)
     finally:
         old.end()
 

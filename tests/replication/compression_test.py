@@ -4,11 +4,10 @@ import os
 import random
 
 from lib import peers
-from lib.fake import FakePrimary, Talk, fake_replica
+from lib.fake import fake_replica
 from lib.load import Writer, fill_types
 from lib.memory import MEGABYTE, figure, run_all
 from lib.nodes import Node, Nodes
-from lib.wait import wait_until
 
 FAST = {"save": "", "repl_diskless_sync_delay": 0, "enable_debug_command": "yes"}
 
@@ -65,28 +64,10 @@ def check_another_product_ignores_the_request_for_compression(nodes: Nodes, peer
     primary.call("SET", "k", "v")
     replica.follow(primary)
     assert replica.call("GET", "k") == b"v"
-    # The word with which Valkey 9.2 would compress stands behind one that both products refuse.
     assert "does not accept REPLCONF banyan-compression" in replica.log()
 
 
-def test_the_word_zstd_counts_only_from_an_earlier_release(nodes: Nodes):
+def test_the_word_with_which_valkey_asks_for_its_own_format_is_ignored(nodes: Nodes):
     primary = nodes.banyan(**FAST)
-    for first, answer in (("lz4", b"+FULLRESYNC"), ("history", b"+ZSTD")):
-        with fake_replica(primary.port, ("REPLCONF", "capa", first, "capa", "zstd")) as link:
-            assert link.read_line().strip().startswith(answer)
-
-
-def test_a_replica_uses_the_old_word_only_after_a_refusal_and_behind_a_guard(nodes: Nodes):
-    heard: list[list[bytes]] = []
-
-    def refuse_the_new_word(talk: Talk, _: int) -> None:
-        while not heard or heard[-1][:1] != [b"PSYNC"]:
-            heard.append(talk.command())
-            talk.send(b"-ERR unknown\r\n" if b"banyan-compression" in heard[-1] else b"+OK\r\n")
-
-    with FakePrimary(refuse_the_new_word, 1) as primary:
-        nodes.banyan(repl_compression="zstd").call("REPLICAOF", "127.0.0.1", primary.port)
-        wait_until(lambda: primary.served == 1, "the handshake ends")
-    assert [words[1:] for words in heard if b"zstd" in words] == [
-        [b"banyan-compression", b"zstd"],
-        [b"version", b"9.0.0", b"rdb-no-compress", b"0", b"capa", b"zstd"]]
+    with fake_replica(primary.port, ("REPLCONF", "capa", "lz4", "capa", "zstd")) as link:
+        assert link.read_line().strip().startswith(b"+FULLRESYNC")

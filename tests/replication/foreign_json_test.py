@@ -13,7 +13,6 @@ DOCUMENT = {"n": 1, "s": "x", "b": True, "l": [1, 2, 3], "r": [0.5, 1.5], "o": {
 LATER = 4_000_000_000_000
 CREATION = encode("JSON.SET", "k", "$", json.dumps(DOCUMENT)) + encode("PEXPIREAT", "k", LATER)
 AFTER = encode("SET", "after", 1)
-EARLIER_BANYAN = ("capa", "history", "capa", "filters", "capa", "rdb-14")
 COMMON = ["SET .n 5", "SET $.new {}", "SET $['o'].p.id 2", "SET $.rows[?(@.id==1)].v 7",
           "MSET $.n 2 k $.l[0] 3", "NUMINCRBY $..id 0.1", "NUMMULTBY $.r[*] 2", "TOGGLE b",
           'STRAPPEND $.s "y"', "ARRAPPEND $.l 4", "ARRINSERT $.l -1 5", "ARRPOP $.l",
@@ -141,8 +140,7 @@ def test_an_append_only_file_of_valkey_gives_its_data_or_is_refused(nodes: Nodes
 def test_the_operator_can_admit_replicas_that_have_a_json_module(nodes: Nodes):
     primary = nodes.banyan(repl_diskless_sync_delay=0)
     primary.call("JSON.SET", "k", "$", "{}")
-    kinds = {"redis": ("capa", "eof"), "valkey": ("version", "9.1.0"),
-             "earlier banyan": EARLIER_BANYAN}
+    kinds = {"redis": ("capa", "eof"), "valkey": ("version", "9.1.0")}
 
     def is_admitted(kind: str) -> bool:
         with fake_replica(primary.port, ("REPLCONF", *kinds[kind])) as link:
@@ -153,15 +151,15 @@ def test_the_operator_can_admit_replicas_that_have_a_json_module(nodes: Nodes):
         return b"FULLRESYNC" in line
 
     assert list(filter(is_admitted, kinds)) == []
-    primary.call("CONFIG", "SET", "replicas-have-json", "yes")
+    primary.call("CONFIG", "SET", "replicas-have-modules", "json")
     assert list(filter(is_admitted, kinds)) == ["redis"]
     primary.call("CONFIG", "SET", "rdb-format", "valkey")
     assert list(filter(is_admitted, kinds)) == ["redis", "valkey"]
 
 
-def test_an_earlier_banyan_is_dropped_before_it_gets_a_document(nodes: Nodes):
-    primary = nodes.banyan(repl_diskless_sync="no", replicas_have_json="yes")
-    with fake_replica(primary.port, ("REPLCONF", *EARLIER_BANYAN)) as link:
+def test_a_replica_without_the_module_is_dropped_before_it_gets_a_document(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync="no", replicas_have_modules="bf")
+    with fake_replica(primary.port, ("REPLCONF", "capa", "psync2")) as link:
         wait_until(lambda: "online" in primary.info("replication").get("slave0", ""), "it follows")
         primary.call("JSON.SET", "k", "$", 1)
         while received := link.socket.recv(1 << 16):

@@ -5,7 +5,6 @@
 #include "data/store/recent_rarities.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
-#include "node/search/search_driver.h"
 #include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 #include "protocols/replication/primary_clock.h"
@@ -83,23 +82,21 @@ std::vector<replication::Extension> Replicas::extensions() const {
       (recent.has(store::Rarity::stream_with_producers) ||
        recent.has(store::Rarity::stream_with_released)))
     used.push_back(replication::kStreamsOfRedis8);
-  if (node_.search().has_newer_catalogs()) used.push_back(replication::kNewerIndexes);
   return used;
 }
 
-// Redis and Valkey do not announce their modules, so the operator has to vouch for them. Only
-// Banyan asks for our history, and Redis sends no version.
+// Redis and Valkey do not announce their modules, so the operator has to vouch for them. Redis
+// sends no version. Of Valkey's modules, only the one for documents can follow us.
 bool Replicas::can_hold(const Feed& feed, replication::Extension extension) const {
   const replication::ReplicaProfile& profile = feed.core().profile();
   if (extension == replication::kTopKLists)
     return profile.can_hold(describe(values::Type::top_k).capability);
   if (profile.can_hold(extension)) return true;
   const config::Settings& settings = node_.settings();
-  if (profile.capa_history) return false;
-  if (const Bytes module = replication::module_of(extension); !module.empty())
-    return profile.version.empty() && config::replicas_have_module(settings, module);
-  return extension == replication::kDocuments && config::replicas_have_module(settings, "json") &&
-         (profile.version.empty() || settings.persistence.rdb_format == config::RdbFormat::valkey);
+  const bool reads_format =
+      profile.version.empty() || (extension == replication::kDocuments &&
+                                  settings.persistence.rdb_format == config::RdbFormat::valkey);
+  return reads_format && config::replicas_have_module(settings, replication::module_of(extension));
 }
 
 bool Replicas::can_all_hold(replication::Extension extension) const {
@@ -115,19 +112,21 @@ void Replicas::set_imports_exact_vectors(bool imports) {
 }
 
 void Replicas::check_extensions(Feed& feed, std::span<const replication::Extension> used) {
-  for (const replication::Extension extension : used) {
-    if (can_hold(feed, extension)) continue;
-    note_extensions();
-    const Instant now = node_.main_worker().loop().now();
-    const auto [known, is_first] = refused_.try_emplace(feed.core().name());
-    const bool is_news = is_first || now - known->second.logged_at > kRefusalLogPeriod;
-    known->second = {.address = fmt::format("ip={},port={}", feed.core().ip(),
-                                            feed.core().profile().listening_port),
-                     .logged_at = is_news ? now : known->second.logged_at,
-                     .seen_at = now};
-    has_refusal_news_ |= is_first;
-    return feed.on(feed::ExtensionFound{.extension = extension, .is_logged = !is_news});
-  }
+  const auto lacks = [&](replication::Extension each) { return !can_hold(feed, each); };
+  const bool is_old = lacks(replication::kRecentRelease);
+  const auto lacking = std::ranges::find_if(used, lacks);
+  if (!is_old && lacking == used.end()) return;
+  note_extensions();
+  const Instant now = node_.main_worker().loop().now();
+  const auto [known, is_first] = refused_.try_emplace(feed.core().name());
+  const bool is_news = is_first || now - known->second.logged_at > kRefusalLogPeriod;
+  known->second = {.address = fmt::format("ip={},port={}", feed.core().ip(),
+                                          feed.core().profile().listening_port),
+                   .logged_at = is_news ? now : known->second.logged_at,
+                   .seen_at = now};
+  has_refusal_news_ |= is_first;
+  feed.on(feed::ExtensionFound{.extension = is_old ? replication::kRecentRelease : *lacking,
+                               .is_logged = !is_news});
 }
 
 void Replicas::note_extensions() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "base/too_old.h"
 #include "node/clients/login.h"
 #include "node/clients/worker.h"
 #include "protocols/replication/types.h"
@@ -15,8 +16,7 @@ constexpr Duration kPromiseTimeMax = 5s;
 
 // The user of masterauth may have rights only for the subcommands of the short form.
 bool refuses_long_form(const resp::Value& answer) {
-  return answer.is_error() &&
-         (answer.text.starts_with("ERR unknown subcommand") || answer.text.starts_with("NOPERM"));
+  return answer.is_error() && answer.text.starts_with("NOPERM");
 }
 
 }  // namespace
@@ -83,6 +83,7 @@ void VoterLinks::Link::send(const VoterQuestion& question) {
       return send(question);
     }
     if (!answer.is_error()) links.errors_.erase(voter);
+    if (answer.text.starts_with("ERR unknown subcommand")) links.note_failure(voter, too_old("it"));
     const auto owed = links.promise_asked_.extract(voter);
     if (owed && question.kind == VoterQuestion::Kind::promise && !answer.is_error() &&
         asked_at - owed.mapped() <= kPromiseTimeMax)

@@ -1,7 +1,7 @@
 // VoterLinks: the connections to the other voters of a group (repl-ack-mode quorum).
 //
 // Invariants   A request is sent on a connection that is opened on demand. It is sent again in the
-//              short form if the voter does not support the long form. The core repeats requests
+//              short form if the voter forbids our user the long form. The core repeats requests
 //              that get no reply.
 // Threads      The main worker's.
 // Failure      A connection that fails, or does not answer for kReplyTimeout and twice

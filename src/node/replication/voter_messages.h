@@ -1,7 +1,7 @@
 // The requests and replies of voters as RESP (docs/internals/protocols/quorum.md).
 //
-// Vocabulary   A request in the *short* form has no roster, and its reply has eight items. Versions
-//              that predate rosters understand only that form.
+// Vocabulary   A request in the *short* form has no roster, and its reply has eight items. It is
+//              sent if the user of masterauth may not run QUORUM GROUP.
 // Threads      None.
 // Failure      parse_voter_answer() returns nullopt for a malformed reply.
 #pragma once
@@ -12,8 +12,7 @@
 
 namespace banyan::node {
 
-// The error with which a voter that restores a backup answers the others. Versions that know no
-// restore treat it like any other load.
+// The error with which a voter that restores a backup answers the others.
 inline constexpr Bytes kVoterRestores = "LOADING This voter is restoring a backup for its group.";
 
 struct VoterQuestion {

@@ -1,4 +1,4 @@
-// Guesses about servers that do not report their history, namely Redis, Valkey and Banyan 0.1.
+// Guesses about servers that do not report their history, namely Redis and Valkey.
 // They report at most two replication ids, and do not distinguish writes from pings.
 //
 // Threads   None; pure functions.

@@ -65,7 +65,7 @@ class Peers {
   // Sets the time that it takes to persist a promise, by which answers may be delayed.
   void set_slowness(Duration slowness) { slowness_ = slowness; }
   Peer& note_answer(const std::string& voter, const Answer& answer, Instant now);
-  // Records a request from version 83d49ce5, which does not name its sender.
+  // Records a request in the short form, which does not name its sender.
   void note_nameless_question(Instant now) { asked_namelessly_at_ = now; }
 
   Map& all() { return peers_; }

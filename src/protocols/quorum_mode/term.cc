@@ -49,9 +49,9 @@ Duration Term::unfollowed_for(bool is_followed, Instant now) {
   return now - replicated_at_;
 }
 
-// Voters whose version predates rosters do not store them. They report the list that the operator
-// has set on them, which may already be `next`. They count only when a change to `next` is being
-// checked.
+// Voters that we can ask only in the short form get no roster. They report the list that the
+// operator has set on them, which may already be `next`. They count only when a change to `next` is
+// being checked.
 bool Term::is_settled(const GroupView& group, bool is_stored, const Names& next) const {
   if (certain_ == 0 || !roster_from_ || !is_stored) return false;
   if (was_settled_) return true;  // even if a voter has left the group since then

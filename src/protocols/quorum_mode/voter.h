@@ -93,7 +93,7 @@ struct FoundSelf {          // this node has found its own name in the list of v
 struct VotersOrdered {  // CONFIG SET repl-voters; objection_to() must have accepted the list
   Names voters;
 };
-// Requests and answers from versions that predate rosters carry no roster.
+// Requests and answers in the short form (docs/internals/protocols/quorum.md) carry no roster.
 struct PromiseAsked {
   std::uint64_t token = 0;  // identifies the request in the Reply
   Promise wanted;

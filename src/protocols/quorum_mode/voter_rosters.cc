@@ -68,7 +68,7 @@ bool Voter::hear_roster(const Roster& theirs, bool names_us, Actions& out) {
   return true;
 }
 
-// A leader whose version predates rosters reports only its list of voters.
+// A leader that we can ask only in the short form reports only its list of voters.
 bool Voter::hear_list_of_old_leader(const Answered& event) {
   const Answer& its = event.answer;
   if (state_ != State::following || event.voter != promise_.candidate || its.promised != promise_ ||

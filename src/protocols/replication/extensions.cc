@@ -18,7 +18,7 @@ const std::vector<Extension>& all_extensions() {
     for (const values::Type type : values::kOpaqueTypes)
       if (const Extension its = describe(type).capability; std::ranges::count(found, its) == 0)
         found.push_back(its);
-    found.insert(found.end(), {kExactVectors, kStreamsOfRedis8, kNewerIndexes});
+    found.insert(found.end(), {kExactVectors, kStreamsOfRedis8, kRecentRelease});
     return found;
   }();
   return all;
@@ -34,18 +34,18 @@ bool is_in_redis_8(Extension extension) {
   return extension == kStreamsOfRedis8 || description_of(extension).is_in_redis_8;
 }
 
-std::string_view module_of(Extension extension) { return description_of(extension).module; }
+std::string_view module_of(Extension extension) {
+  return extension == kDocuments ? "json" : description_of(extension).module;
+}
 
 static std::string holders_of(Extension extension) {
-  if (extension == kDocuments)
-    return "which older Banyan cannot hold. Redis and Valkey need a module and "
-           "'replicas-have-json yes', and Valkey also 'rdb-format valkey'";
   if (is_in_redis_8(extension))
-    return "which Banyan 0.4 cannot hold. Redis needs version 8.8 and 'repl-rdb-channel yes'";
+    return "which only Banyan and Redis 8.8 with 'repl-rdb-channel yes' can hold";
   if (module_of(extension).empty()) return "which only replicas of Banyan can hold";
   return fmt::format(
-      "which only a recent Banyan can hold, or Redis if the primary has 'replicas-have-modules {}'",
-      module_of(extension));
+      "which only Banyan can hold, or Redis if the primary has 'replicas-have-modules {}'{}",
+      module_of(extension),
+      extension == kDocuments ? ", or Valkey if it also has 'rdb-format valkey'" : "");
 }
 
 Unfit explain_lack_of(Extension extension) {
@@ -61,18 +61,11 @@ Unfit explain_lack_of(Extension extension) {
         "top-k lists, which only Banyan can follow, because RedisBloom would keep other items";
     return {lists + ". SCAN 0 TYPE TopK-TYPE finds them", lists, "it cannot follow top-k lists"};
   }
-  if (extension == kNewerIndexes) {
-    const std::string indexes =
-        "synonyms, dictionaries or options of search indexes that Banyan 0.4 lacks. Upgrade the "
-        "replica";
-    return {indexes, indexes, "it cannot hold the search indexes of this server"};
-  }
   if (extension == kVectorSets || extension == kExactVectors) {
     const std::string sets =
         extension == kVectorSets
-            ? "vector sets, which only Banyan 0.4 and Redis 8 with 'repl-rdb-channel yes' can "
-              "follow"
-            : "vector sets and is an active site or imports slots, so that only Banyan 0.4 can "
+            ? "vector sets, which only Banyan and Redis 8 with 'repl-rdb-channel yes' can follow"
+            : "vector sets and is an active site or imports slots, so that only Banyan can "
               "follow it";
     return {sets + ". SCAN 0 TYPE vectorset finds them", sets, "it cannot hold vector sets"};
   }

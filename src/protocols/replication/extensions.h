@@ -21,9 +21,9 @@ inline constexpr Extension kExactVectors = "banyan-exact-vectors";
 // replica announces this word.
 inline constexpr Extension kTopKLists = "top-k-lists";
 inline constexpr Extension kDocuments = "banyan-json";
-// Synonyms, dictionaries, and the options of indexes that Banyan 0.4 lacks. A replica without
-// search passes over all definitions, so only one of that version is refused.
-inline constexpr Extension kNewerIndexes = "banyan-indexes-2";
+// Every replica since 0.5.0 announces this word, so a replica of Banyan without it is too old. A
+// primary of 0.5.0 requires it for some search indexes.
+inline constexpr Extension kRecentRelease = "banyan-indexes-2";
 // The reply to the REPLCONF that announces kDocuments. The replica learns from it that the JSON
 // writes in the stream follow our rules.
 inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";
@@ -32,8 +32,7 @@ inline constexpr std::string_view kDocumentsConfirmed = "+OK banyan-json";
 const std::vector<Extension>& all_extensions();
 
 bool is_in_redis_8(Extension extension);
-// Returns the module with which Redis can hold the extension, or nothing. Documents have a setting
-// of their own.
+// Returns the module with which Redis can hold the extension, or nothing.
 std::string_view module_of(Extension extension);
 
 // Why a replica that lacks an extension is refused.

@@ -66,13 +66,6 @@ State step_after(State step, const LinkSettings& settings) {
   return State::psync_sent;
 }
 
-// Versions before 0.4 compress for `capa zstd`, which Valkey 9.2 answers in another format. Every
-// server stops at the first option that it does not know. Redis lacks `version` and Valkey lacks
-// `rdb-no-compress`, so only Banyan reads the last option.
-SendCommand old_request_for_compression(const LinkSettings& settings) {
-  return {{"REPLCONF", "version", settings.version, "rdb-no-compress", "0", "capa", "zstd"}};
-}
-
 // A replica that has become a primary has a new replication id. A server that does not know PSYNC
 // ... FAILOVER stays a replica, and offers us our own history, as it would to any replica of its
 // own.
@@ -152,7 +145,6 @@ Handshake::Result read_full_resync(const std::string& line, const Handshake::Con
 
 void Handshake::begin(Actions& out) {
   step_ = State::ping_sent;
-  has_used_old_word_ = false;
   product_ = Product::unknown;
   out.emplace_back(SendCommand{{"PING"}});
 }
@@ -181,10 +173,6 @@ Handshake::Result Handshake::on_reply(const std::string& line, const Context& no
                       host_and_port(node.primary), clean_cause(line)),
           out);
       return Failed{line};
-    }
-    if (step_ == State::compression_sent && !std::exchange(has_used_old_word_, true)) {
-      out.emplace_back(old_request_for_compression(session_));
-      return GoesOn{};
     }
     const char* what = step_ == State::port_sent      ? "listening-port"
                        : step_ == State::ip_sent      ? "ip-address"

@@ -56,8 +56,7 @@ class Handshake {
 
   const LinkSettings& session() const { return session_; }
   LinkState step() const { return step_; }  // from ping_sent to psync_sent
-  // The kind of primary, as far as its replies show it. A release of Banyan without documents
-  // answers like Valkey.
+  // The kind of primary, as far as its replies show it.
   enum class Product : std::uint8_t { banyan, redis, valkey, unknown };
   Product product() const { return product_; }
 
@@ -71,7 +70,6 @@ class Handshake {
   LinkSettings session_;
   LinkState step_ = LinkState::ping_sent;
   Product product_ = Product::unknown;
-  bool has_used_old_word_ = false;     // to ask for compression
   HandOver hand_over_ = HandOver::no;  // never more than `asked`
 };
 

@@ -73,8 +73,6 @@ void set_capa(Bytes value,
   for (const Extension extension : all_extensions())
     if (equals_ignoring_case(value, extension)) profile.extensions.insert(extension);
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
-  // Versions before 0.4 send this word after `history`. Valkey means another format by it.
-  if (equals_ignoring_case(value, "zstd") && profile.capa_history) profile.capa_zstd = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
   if (value.starts_with("has=")) profile.history = quorum::History::parse(value.substr(4));

@@ -60,7 +60,7 @@ struct ReplicaProfile {
   bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
   bool can_hold(Extension extension) const {
     return keeps_no_keys() || extensions.contains(extension) ||
-           (extension == kNewerIndexes && !extensions.contains(kDocuments)) ||
+           (extension == kRecentRelease && !capa_history) ||
            (is_redis_8 && is_in_redis_8(extension));
   }
   // Only Banyan reads the formats of both Redis 8.8 and Valkey 9.1.
@@ -70,10 +70,9 @@ struct ReplicaProfile {
 };
 
 // A Banyan replica that no failover would promote adds this word and `1` to each acknowledgement.
-// Redis, Valkey and Banyan before 0.4 ignore those two words.
+// Redis and Valkey ignore those two words.
 inline constexpr std::string_view kNeverLeads = "banyan-never-leads";
-// A replica that cannot search yet adds this word in the same way. Banyan 0.4 looks for kNeverLeads
-// only at the end, so this word comes first.
+// A replica that cannot search yet adds this word in the same way.
 inline constexpr std::string_view kIsIndexing = "banyan-indexing";
 
 struct Ack {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/amounts.h"
+#include "base/too_old.h"
 
 namespace banyan::replication {
 
@@ -347,12 +348,16 @@ void ReplicaFeed::handle(const SnapshotSent&, Instant now, Actions& out) {
 // code word a replica of Redis logs the answer, keeps its data and asks again later.
 void ReplicaFeed::handle(const ExtensionFound& event, Instant, Actions& out) {
   if (profile_.can_hold(event.extension)) return;
-  Unfit unfit = explain_lack_of(event.extension);
+  Unfit unfit = event.extension == kRecentRelease
+                    ? Unfit{too_old("it"), too_old("the replica " + name()), "it is too old"}
+                    : explain_lack_of(event.extension);
+  const Bytes lead = event.extension == kRecentRelease ? "" : "this server has ";
   if (!event.is_logged)
-    say(Level::warning,
-        fmt::format("Replica {} is refused: this server has {}", name(), unfit.for_log), out);
+    say(Level::warning, fmt::format("Replica {} is refused: {}{}", name(), lead, unfit.for_log),
+        out);
   if (state_ == State::handshake || state_ == State::wait_snapshot_start)
-    out.emplace_back(SendLine{"-NOMASTERLINK Can't SYNC: this server has " + unfit.for_replica});
+    out.emplace_back(
+        SendLine{fmt::format("-NOMASTERLINK Can't SYNC: {}{}", lead, unfit.for_replica)});
   drop(std::move(unfit.reason), out);
 }
 

@@ -26,7 +26,7 @@ constexpr Bytes kGuide = "docs/migration.md (in /usr/share/doc/banyan) shows the
 constexpr Bytes kCopyAgain =
     "Banyan continues to serve. Remove the data that this version of Redis cannot hold (fields "
     "that expire need Redis 7.4), and try again.";
-constexpr Bytes kDeclarableModules[] = {"bf", "timeseries"};
+constexpr Bytes kDeclarableModules[] = {"bf", "timeseries", "json"};
 constexpr std::int64_t kVersionMin = 7;  // the first version that can change its port while it runs
 
 bool is_watched(RemoteServer& redis) {
@@ -97,17 +97,8 @@ Result<> check_expiring_fields(RemoteServer& redis, const Fields& leader, const 
   return {};
 }
 
-// Redis may have been restarted without its module. It would then exit at the first document.
-Result<> check_json_module(RemoteServer& ours, RemoteServer& redis) {
-  TRY(const Fields settings, ours.config("replicas-have-json"));
-  if (field(settings, "replicas-have-json") != "yes" || has_json_module(redis)) return {};
-  return fail(
-      fmt::format("Redis on {} has no JSON module, although Banyan has 'replicas-have-json yes'. "
-                  "Load the module, or set that to 'no', and try again.",
-                  redis.name()));
-}
-
-Result<> check_other_modules(RemoteServer& ours, RemoteServer& redis) {
+// Redis may have been restarted without a module. It would then exit at the first key of its types.
+Result<> check_modules(RemoteServer& ours, RemoteServer& redis) {
   TRY(const Fields settings, ours.config("replicas-have-modules"));
   const std::vector<std::string> loaded = declarable_modules(redis);
   for (const Bytes module : kDeclarableModules)
@@ -206,12 +197,9 @@ Result<> examine_users(std::span<const std::string> lines) {
   return {};
 }
 
-bool has_json_module(RemoteServer& redis) {
-  return std::ranges::any_of(loaded_modules(redis), is_json_module);
-}
-
 std::vector<std::string> declarable_modules(RemoteServer& redis) {
   std::vector<std::string> names = loaded_modules(redis);
+  std::ranges::replace_if(names, is_json_module, "json");
   std::erase_if(names, [](Bytes name) { return !std::ranges::contains(kDeclarableModules, name); });
   return names;
 }
@@ -280,8 +268,7 @@ Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
                     "first (REPLICAOF 127.0.0.1 {}). If it is refused, Banyan's log says which "
                     "data it cannot hold.",
                     redis.name(), ours.access().address.port));
-  TRY_DO(check_json_module(ours, redis));
-  TRY_DO(check_other_modules(ours, redis));
+  TRY_DO(check_modules(ours, redis));
   TRY_DO(check_indexes(ours, redis));
   return check_expiring_fields(redis, leader, *follower);
 }

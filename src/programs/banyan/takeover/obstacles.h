@@ -38,7 +38,6 @@ Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
 // Checks that Banyan accepts the rules of these users, which are lines of ACL LIST.
 Result<> examine_users(std::span<const std::string> lines);
 
-bool has_json_module(doctor::RemoteServer& redis);
 // Returns those of its modules that replicas-have-modules can name.
 std::vector<std::string> declarable_modules(doctor::RemoteServer& redis);
 

@@ -83,21 +83,17 @@ Bytes with_which_data(RemoteServer& server, const Fields& before) {
              : "with all data";
 }
 
-// Without these settings, Banyan would refuse the old server as a replica once it has a document.
-void admit_json_replicas(Configuration& configuration, bool is_valkey) {
-  configuration.text += "replicas-have-json yes\n";
-  if (is_valkey) configuration.text += "rdb-format valkey\n";
-  configuration.notes.emplace_back(
-      "replicas-have-json lets the old server follow with its JSON module. Any other replica "
-      "that runs Redis or Valkey needs that module too");
-}
-
-void admit_replicas_with(Configuration& configuration, const std::vector<std::string>& modules) {
+// Without these settings, Banyan would refuse the old server as a replica once it has a key of one
+// of these modules.
+void admit_replicas_with(Configuration& configuration, const std::vector<std::string>& modules,
+                         bool is_valkey) {
   if (modules.empty()) return;
   configuration.text += fmt::format("replicas-have-modules {}\n", fmt::join(modules, " "));
+  if (is_valkey && std::ranges::contains(modules, Bytes("json")))
+    configuration.text += "rdb-format valkey\n";
   configuration.notes.push_back(
       fmt::format("replicas-have-modules lets the old server follow with its modules. Any other "
-                  "replica that runs Redis needs them too: {}",
+                  "replica that runs Redis or Valkey needs them too: {}",
                   fmt::join(modules, ", ")));
 }
 
@@ -185,8 +181,7 @@ Result<> Takeover::go() {
   TRY(const std::vector<std::string> users, users_of(old));
   TRY_DO(examine_users(users));
   TRY(Configuration configuration, make_configuration(files_, redis, running, users, options_));
-  if (has_json_module(old)) admit_json_replicas(configuration, info.contains("valkey_version"));
-  admit_replicas_with(configuration, declarable_modules(old));
+  admit_replicas_with(configuration, declarable_modules(old), info.contains("valkey_version"));
   if (std::string note = note_on_modules(old); !note.empty())
     configuration.notes.push_back(std::move(note));
   if (files_.exists(options_.file)) {
