@@ -41,8 +41,7 @@ std::string digest_of(const Data& data) {
 // The target, which answers CLUSTER SYNCSLOTS, and its replica.
 class Target final : public Service {
  public:
-  Target(Wires& wires, Rng& rng)
-      : has_replica(rng.chance(0.7)), wires_(wires), knows_custody_(rng.chance(0.7)) {}
+  Target(Wires& wires, Rng& rng) : has_replica(rng.chance(0.7)), wires_(wires) {}
 
   void on_words(WireId wire, const Words& words) override {
     if (words[0] == "SET") {
@@ -51,21 +50,17 @@ class Target final : public Service {
       ++writes_;
       return answer(wire, Value::Kind::simple, "OK");
     }
-    if (words[0] == "BANYAN.CUSTODY" && !knows_custody_)
-      return answer(wire, Value::Kind::error, "ERR unknown command");
-    if (words[0] == "WAIT" || words[0] == "BANYAN.CUSTODY")
+    if (words[0] == "BANYAN.CUSTODY")
       return wires_.later(kTarget, kTurn, [=, this, writes = writes_] {
         await_replica(wire, words.size() > 3 ? std::stoull(words[3]) : writes, std::stoi(words[2]));
       });
     if (words[2] == "IMPORT") {
       if (source_ != 0) return answer(wire, Value::Kind::error, "TRYAGAIN not empty yet");
       source_ = wire;
-      if (knows_custody_)
-        return answer(wire, Value::Kind::simple, cluster::slot_migration::kAcceptedWithChecksum);
+      return answer(wire, Value::Kind::simple, cluster::slot_migration::kAcceptedWithChecksum);
     }
     if (wire != source_) return answer(wire, Value::Kind::error, "ERR not importing");
-    if (words[2] == (knows_custody_ ? "CHECKSUM" : "DIGEST"))
-      return answer(wire, Value::Kind::bulk, digest_of(data));
+    if (words[2] == "CHECKSUM") return answer(wire, Value::Kind::bulk, digest_of(data));
     if (words[2] == "READY") expects = true;
     if (words[2] == "SERVE") return void(asks_if_served_ = true);
     answer(wire, Value::Kind::simple, "OK");
@@ -99,17 +94,14 @@ class Target final : public Service {
     wires_.answer(wire, Value::of_text(kind, text));
   }
   void await_replica(WireId wire, std::uint64_t writes, int tries) {
-    const bool is_copied = !has_replica || replicated_ >= writes;
-    if (!knows_custody_ && (is_copied || tries == 0))
-      return wires_.answer(wire, Value::of_integer(has_replica && is_copied ? 1 : 0));
-    if (is_copied) return wires_.answer(wire, Value::of_integer(static_cast<std::int64_t>(writes)));
+    if (!has_replica || replicated_ >= writes)
+      return wires_.answer(wire, Value::of_integer(static_cast<std::int64_t>(writes)));
     if (tries == 0) return answer(wire, Value::Kind::error, "TRYAGAIN The replica lags.");
     wires_.later(kTarget, kTurn, [=, this] { await_replica(wire, writes, tries - 1); });
   }
 
   Wires& wires_;
-  const bool knows_custody_;  // or else it is of version 0.4
-  WireId source_ = 0;         // the connection that imports; 0: none
+  WireId source_ = 0;  // the connection that imports; 0: none
   std::uint64_t writes_ = 0, replicated_ = 0;
   bool asks_if_served_ = false;
 };
@@ -229,10 +221,6 @@ class Scenario {
             .to = cluster::Address{.host = "target"},
             .is_lost = scheduler_.now() - reachable_at_ > kNodeTimeout};
   }
-  Replicas replicas() {
-    const std::size_t all = target_.has_replica ? 1 : 0;
-    return {.all = all, .working = wires_.is_awake(kReplica) ? all : 0};
-  }
   Progress progress() const {
     const std::size_t unsent = copy_.size() + writes_.size() - sent_;
     return {.unsent = static_cast<std::int64_t>(unsent) * 10'000,
@@ -242,7 +230,7 @@ class Scenario {
 
   void tell(const Event& event) {
     Actions actions;
-    core_->on(event, view(), replicas(), scheduler_.now(), actions);
+    core_->on(event, view(), scheduler_.now(), actions);
     carry_out(actions);
   }
 

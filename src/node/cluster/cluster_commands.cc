@@ -236,7 +236,7 @@ constexpr CommandSpec kSubcommands[] = {
     entry("cluster|syncslots", "9.0.0", at_least(3), kOrder,
           {"An internal command that the source of a slot migration sends to the target.",
            "Depends on the subcommand.",
-           "<IMPORT name source-id <start-slot end-slot> [<start-slot end-slot> ...] | DIGEST | "
+           "<IMPORT name source-id <start-slot end-slot> [<start-slot end-slot> ...] | CHECKSUM | "
            "READY | SERVE>"},
           in_cluster<cluster_sync_slots>),
 };

@@ -314,13 +314,12 @@ Result<> cluster_sync_slots(Call& call, ClusterDriver& driver) {
     call.reply.ok();
     return {};
   }
-  const bool is_checksum = call.is(2, "checksum"),
-             wants_digest = is_checksum || call.is(2, "digest");
+  if (call.is(2, "digest")) return target.refuse_old_source(client);
+  const bool wants_digest = call.is(2, "checksum");
   if (!wants_digest && !call.is(2, "serve")) return fail(Errc::syntax);
   if (!call.session.imports_slots) return fail("This connection has no slot migration in progress");
   TRY(const DeferredReply held, defer_reply(call));
-  return wants_digest ? target.send_digest(client, is_checksum, held)
-                      : target.tell_when_served(client, held);
+  return wants_digest ? target.send_digest(client, held) : target.tell_when_served(client, held);
 }
 
 }  // namespace banyan::node

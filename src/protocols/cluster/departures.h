@@ -3,8 +3,8 @@
 //
 // Vocabulary   A primary reports which of its slots are *unsaved*: it has received their keys, but
 //              its files do not have them yet. A node without persistence reports none, and neither
-//              do Redis, Valkey and versions before 0.3. To its replicas, a primary reports the
-//              slots that are *left*: any keys that they have there are old copies.
+//              do Redis and Valkey. To its replicas, a primary reports the slots that are *left*:
+//              any keys that they have there are old copies.
 // Invariants   A report counts only if it came over a link that is older than the departure. An
 //              owner that has restarted has nothing unsaved either, but it may have lost the keys.
 // Threads      None.

@@ -52,8 +52,8 @@ struct Gossip {  // of PING, PONG, MEET
   // Of a primary of ours with primary-max-lag: see lag_floor.h. It has no id while it is unknown.
   std::optional<quorum::Position> floor{};
   std::uint64_t receivers_floor = 0;  // the offset that the receiver has last told as its floor
-  // Banyan 0.1 reads the zone in the extension that Valkey has for a port. So the
-  // zone and the ports have other numbers between our servers.
+  // Between our servers, the zone is in the extension that Valkey has for a port, and that port has
+  // another number. Version 0.5.0 sends and expects them so.
   bool has_our_numbers = false;
   bool has_secret = false;  // from Redis 8, in the extension that Valkey has for an IPv4 address
   bool operator==(const Gossip& other) const {  // in what it says, however it is written

@@ -6,6 +6,7 @@
 
 #include "base/amounts.h"
 #include "base/overloaded.h"
+#include "base/too_old.h"
 
 namespace banyan::cluster::slot_migration {
 
@@ -19,14 +20,9 @@ View look(const State& state, const SlotMigration& migration) {
   return view;
 }
 
-Replicas count_replicas(const State& state, const NodeId& target) {
-  Replicas replicas;
-  for (const auto& [id, node] : state.nodes) {
-    if (node.primary != target) continue;
-    ++replicas.all;
-    replicas.working += node.is_working() ? 1 : 0;
-  }
-  return replicas;
+static std::string name_of_target(const View& view, const SlotMigration& migration) {
+  if (!view.to) return migration.target.str();
+  return fmt::format("{}:{}", view.to->host, view.to->client_port(view.to->port == 0));
 }
 
 void MigrationSource::enter(Stage stage) {
@@ -42,17 +38,15 @@ void MigrationSource::enter(Stage stage) {
 
 // ---- Events.
 
-void MigrationSource::on(const Event& event, const View& view, Replicas replicas, Instant now,
-                         Actions& out) {
+void MigrationSource::on(const Event& event, const View& view, Instant now, Actions& out) {
   const AfterStep<Invariants> checked(*this, false, now, out);
   if (is_over() || stage_ == Stage::resting) return;
-  replicas_ = replicas;
   std::visit(overloaded{
                  [&](const Connected&) { prepare(view, out); },
                  [&](const Disconnected& e) { fail(e.cause, true, out); },
                  [&](const Replied& e) {
                    is_asking_ = false;
-                   on_reply(e.reply, now, out);
+                   on_reply(e.reply, view, now, out);
                  },
                  [&](const Refused& e) {
                    fail("the target replied: " + e.error, e.error.starts_with("NOREPLICAS"), out);
@@ -67,7 +61,7 @@ void MigrationSource::on(const Event& event, const View& view, Replicas replicas
                  },
                  [&](const Digested& e) {
                    ours_ = e.digest;
-                   judge_digests(now, out);
+                   judge_digests(out);
                  },
                  [&](const Granted& e) {
                    if (!e.error.empty()) return fail(e.error, true, out);
@@ -96,7 +90,8 @@ void MigrationSource::prepare(const View& view, Actions& out) {
   ask(std::move(words), out);
 }
 
-void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& out) {
+void MigrationSource::on_reply(const resp::Value& reply, const View& view, Instant now,
+                               Actions& out) {
   if (stage_ == Stage::granted) return void(is_served_ = true);
   if (reply.is_error() && stage_ == Stage::preparing) {
     if (!reply.text.starts_with("TRYAGAIN")) return fail(reply.text, false, out);
@@ -108,20 +103,21 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
     return on_custody(reply, now, out);
   if (reply.is_error()) return fail(reply.text, true, out);
   if (stage_ == Stage::preparing) {
+    if (!reply.text.starts_with(kAcceptedWithChecksum))
+      return fail(too_old("the target " + name_of_target(view, migration_)), false, out);
     migration_.message.clear();
     enter(Stage::copying);
-    knows_checksum_ = reply.text.starts_with(kAcceptedWithChecksum);
-    out.push_back(Copy{reply.text.starts_with(kAcceptedByBanyanAlone), knows_checksum_});
+    out.push_back(Copy{reply.text.starts_with(kAcceptedByBanyanAlone)});
   } else if (stage_ == Stage::comparing) {
     theirs_ = reply.text;
-    judge_digests(now, out);
+    judge_digests(out);
   } else if (stage_ == Stage::readying) {
     enter(Stage::granting);
     out.push_back(Grant{});
   }
 }
 
-void MigrationSource::judge_digests(Instant now, Actions& out) {
+void MigrationSource::judge_digests(Actions& out) {
   if (ours_.empty() || theirs_.empty()) return;
   if (ours_ != theirs_)
     return fail(fmt::format("the data differ: the digest is {} on the source and {} on the target",
@@ -131,16 +127,14 @@ void MigrationSource::judge_digests(Instant now, Actions& out) {
       fmt::format("The moving slots have the same digest {} on this node and on {}.", ours_,
                   migration_.target.text()),
       out);
-  await_copy(now, out);
+  await_copy(out);
 }
 
 // ---- The custody of the target's shard.
 
-void MigrationSource::await_copy(Instant now, Actions& out) {
-  if (!knows_custody_ && replicas_.all == 0) return pause_writers(now, out);
+void MigrationSource::await_copy(Actions& out) {
   enter(Stage::replicating);
-  if (knows_custody_) return ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
-  ask({"WAIT", std::to_string(std::max<std::size_t>(replicas_.working, 1)), "1000"}, out);
+  ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
 }
 
 // The target runs no writes of this connection while it waits. The waits are short, so that the
@@ -152,21 +146,13 @@ void MigrationSource::await_security(Actions& out) {
 
 void MigrationSource::confirm_last_writes(Actions& out) {
   enter(Stage::confirming);
-  if (knows_custody_) return ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
-  ask({"WAIT", replicas_.all == 0 ? "0" : "1", "1000"}, out);
+  ask({"BANYAN.CUSTODY", "COPIED", "1000"}, out);
 }
 
 void MigrationSource::on_custody(const resp::Value& reply, Instant now, Actions& out) {
   constexpr Bytes kNotYet = "TRYAGAIN ";
-  if (stage_ == Stage::replicating && knows_custody_ &&
-      reply.text.starts_with("ERR unknown command")) {
-    knows_custody_ = false;
-    return await_copy(now, out);
-  }
   if (reply.is_error() && !reply.text.starts_with(kNotYet)) return fail(reply.text, true, out);
   migration_.message = reply.is_error() ? reply.text.substr(kNotYet.size()) : "";
-  if (!knows_custody_ && reply.integer < 1 && replicas_.all > 0)
-    migration_.message = "no replica of the target has the data yet";
   const bool is_held = migration_.message.empty();
   if (stage_ == Stage::confirming) {
     if (!is_held) return fail("the target's replicas lag too much", true, out);
@@ -174,10 +160,10 @@ void MigrationSource::on_custody(const resp::Value& reply, Instant now, Actions&
     return ask({"CLUSTER", "SYNCSLOTS", "READY"}, out);
   }
   if (stage_ == Stage::replicating && is_held) copied_ = reply.integer;
-  const bool is_to_secure = stage_ == Stage::securing ? !is_held : is_held && knows_custody_;
+  const bool is_to_secure = stage_ == Stage::securing ? !is_held : is_held;
   if (is_to_secure) return await_security(out);
   if (is_held && is_near_) return pause_writers(now, out);
-  await_copy(now, out);
+  await_copy(out);
 }
 
 void MigrationSource::pause_writers(Instant now, Actions& out) {
@@ -206,9 +192,8 @@ void MigrationSource::begin(const View& view, Instant now, Actions& out) {
   if (now < *next_at_) return;
   if (!view.to) return fail("the target is no longer a known node", false, out);
   log(LogLevel::notice,
-      fmt::format("Moving {} to {} ({}:{})", counted(migration_.slots.count(), "slot"),
-                  migration_.target.text(), view.to->host,
-                  view.to->client_port(view.to->port == 0)),
+      fmt::format("Moving {} to {} ({})", counted(migration_.slots.count(), "slot"),
+                  migration_.target.text(), name_of_target(view, migration_)),
       out);
   active_at_ = now;
   enter(Stage::connecting);
@@ -242,10 +227,10 @@ void MigrationSource::advance(const Progress& progress, const View& view, Instan
     prepare(view, out);
   } else if (stage_ == Stage::following && is_near_) {
     enter(Stage::comparing);
-    out.push_back(TakeDigest{knows_checksum_});
+    out.push_back(TakeDigest{});
   } else if (stage_ == Stage::comparing && progress.is_at_mark && !has_asked_digest_) {
     has_asked_digest_ = true;
-    ask({"CLUSTER", "SYNCSLOTS", knows_checksum_ ? "CHECKSUM" : "DIGEST"}, out);
+    ask({"CLUSTER", "SYNCSLOTS", "CHECKSUM"}, out);
     out.push_back(SendWrites{});
   } else if (stage_ == Stage::pausing && progress.is_at_mark) {
     confirm_last_writes(out);
@@ -275,7 +260,6 @@ void MigrationSource::fail(std::string why, bool may_try_again, Actions& out) {
   is_asking_ = has_asked_digest_ = is_near_ = is_served_ = false;
   ours_.clear();
   theirs_.clear();
-  knows_custody_ = true;
   enter(Stage::resting);
   if (!may_try_again || ++tries_ >= kTriesMax) migration_.state = SlotMigration::State::failed;
   next_at_.reset();

@@ -12,8 +12,7 @@
 //   granting     --the slots are the target's on our disk--> granted --the target serves--> over
 //   any --failure--> resting --kRetryPause--> connecting, up to kTriesMax times
 //
-// Vocabulary   *Copied* and *secured* are the terms of protocols/replication/custody.h. A target of
-//              version 0.4 or earlier does not know them, and is asked with WAIT.
+// Vocabulary   *Copied* and *secured* are the terms of protocols/replication/custody.h.
 // Invariants   Before the grant, this node owns and serves the slots, and the target's copy has no
 //              effect. From then on grants.h ensures that one of the two nodes serves them. Writers
 //              wait for at most kPauseMax.
@@ -33,8 +32,8 @@
 
 namespace banyan::cluster::slot_migration {
 
-// The replies to SYNCSLOTS IMPORT. The second adds that only Banyan follows the target. A target of
-// version 0.4 or earlier replies OK.
+// The replies to SYNCSLOTS IMPORT. The second adds that only Banyan follows the target. A target
+// that replies only OK is too old.
 inline constexpr Bytes kAcceptedWithChecksum = "OK checksum";
 inline constexpr Bytes kAcceptedByBanyanAlone = "OK checksum banyan";
 
@@ -74,14 +73,12 @@ struct Ask {  // behind all that was sent or collected before
 };
 // Begin to send the keys as they are at this moment, and to collect the writes since.
 struct Copy {
-  bool is_for_banyan = false, takes_blocks = false;  // as in data/encodings/recipe.h
+  bool is_for_banyan = false;  // as in data/encodings/recipe.h
 };
 // Send the collected writes, and those that follow, behind the keys.
 struct SendWrites {};
 // Take a digest of the data at this moment, and send no later writes.
-struct TakeDigest {
-  bool is_checksum = false;
-};
+struct TakeDigest {};
 // Pause the writers of this node, and send no later writes.
 struct PauseWriters {
   Duration length{};
@@ -113,11 +110,6 @@ struct View {
 };
 View look(const State& state, const SlotMigration& migration);
 
-struct Replicas {  // of the target
-  std::size_t all = 0, working = 0;
-};
-Replicas count_replicas(const State& state, const NodeId& target);
-
 class MigrationSource {
  public:
   static constexpr Duration kTick = quorum::kTick;
@@ -132,7 +124,7 @@ class MigrationSource {
   // `migration` gets state and message.
   explicit MigrationSource(SlotMigration& migration) : migration_(migration) {}
 
-  void on(const Event& event, const View& view, Replicas replicas, Instant now, Actions& out);
+  void on(const Event& event, const View& view, Instant now, Actions& out);
   void tick(const Progress& progress, const View& view, Instant now, Actions& out);
   // Requires: there is no grant any more.
   void cancel(Actions& out);
@@ -164,9 +156,9 @@ class MigrationSource {
   bool judge_failure(const Progress& progress, const View& view, Instant now, Actions& out);
   void ask(std::vector<std::string> words, Actions& out);
   void prepare(const View& view, Actions& out);
-  void on_reply(const resp::Value& reply, Instant now, Actions& out);
-  void judge_digests(Instant now, Actions& out);
-  void await_copy(Instant now, Actions& out);
+  void on_reply(const resp::Value& reply, const View& view, Instant now, Actions& out);
+  void judge_digests(Actions& out);
+  void await_copy(Actions& out);
   void await_security(Actions& out);
   void confirm_last_writes(Actions& out);
   void on_custody(const resp::Value& reply, Instant now, Actions& out);
@@ -185,9 +177,7 @@ class MigrationSource {
   bool is_near_ = false;       // little is left to send
   bool is_served_ = false;     // by the target
   std::string ours_, theirs_;  // digests
-  Replicas replicas_;
-  bool knows_custody_ = true, knows_checksum_ = false;  // the target
-  std::int64_t copied_ = 0;  // the offset of the target's log that is to be secured
+  std::int64_t copied_ = 0;    // the offset of the target's log that is to be secured
   Instant active_at_{}, paused_at_{};
   int tries_ = 0;
 };

@@ -19,7 +19,7 @@ struct MigrationSourceTest : testing::Test {
 
   void tell(const Event& event) {
     out.clear();
-    core.on(event, view, replicas, now, out);
+    core.on(event, view, now, out);
   }
   void tick(Duration later = 0ms) {
     out.clear();
@@ -45,7 +45,7 @@ struct MigrationSourceTest : testing::Test {
 
   void copy() {
     tell(Connected{});
-    reply_ok();
+    tell(Replied{Value::of_text(Value::Kind::simple, kAcceptedWithChecksum)});
     EXPECT_TRUE(find<Copy>());
   }
   // Both sides have the same digest.
@@ -56,7 +56,7 @@ struct MigrationSourceTest : testing::Test {
     EXPECT_TRUE(find<TakeDigest>());
     progress.is_at_mark = true;
     tick();
-    EXPECT_EQ(asked(), "CLUSTER SYNCSLOTS DIGEST");
+    EXPECT_EQ(asked(), "CLUSTER SYNCSLOTS CHECKSUM");
     progress.is_at_mark = false;
     tell(Digested{"d"});
     tell(Replied{Value::of_text(Value::Kind::bulk, "d")});
@@ -83,7 +83,6 @@ struct MigrationSourceTest : testing::Test {
   SlotMigration migration;
   MigrationSource core{migration};
   View view{.is_primary = true, .owned = 10, .to = Address{.host = "t", .port = 1}};
-  Replicas replicas;
   Progress progress;
   Instant now{1000s};
   Actions out;
@@ -130,7 +129,7 @@ TEST_F(MigrationSourceTest, asks_for_digest_and_slots_only_when_all_writes_are_s
   EXPECT_EQ(asked(), "");
   progress.is_at_mark = true;
   tick();
-  EXPECT_EQ(asked(), "CLUSTER SYNCSLOTS DIGEST");
+  EXPECT_EQ(asked(), "CLUSTER SYNCSLOTS CHECKSUM");
   progress.is_at_mark = false;
   tell(Digested{"d"});
   tell(Replied{Value::of_text(Value::Kind::bulk, "d")});
@@ -168,22 +167,13 @@ TEST_F(MigrationSourceTest, tries_again_if_the_target_has_no_replica_for_a_momen
   EXPECT_FALSE(core.is_over());
 }
 
-TEST_F(MigrationSourceTest, waits_for_a_replica_of_a_target_of_version_0_4) {
-  replicas = {.all = 2, .working = 1};
-  compare();
-  reply_error("ERR unknown command 'BANYAN.CUSTODY'");
-  EXPECT_EQ(asked(), "WAIT 1 1000");
-  reply(0);
-  EXPECT_EQ(migration.message, "no replica of the target has the data yet");
-  EXPECT_EQ(asked(), "WAIT 1 1000");
-  reply(1);
-  EXPECT_TRUE(find<PauseWriters>());
-  progress.is_at_mark = true;
-  tick();
-  EXPECT_EQ(asked(), "WAIT 1 1000") << "it must have the last writes, too";
-  reply(0);
-  EXPECT_TRUE(find<Stop>());
-  EXPECT_FALSE(core.is_over());
+TEST_F(MigrationSourceTest, sends_nothing_to_a_target_that_is_too_old) {
+  tell(Connected{});
+  reply_ok();
+  EXPECT_FALSE(find<Copy>());
+  EXPECT_EQ(migration.state, State::failed);
+  EXPECT_TRUE(
+      migration.message.starts_with("the target t:1 runs a version of Banyan before 0.5.0"));
 }
 
 TEST_F(MigrationSourceTest, different_data_are_sent_anew) {
@@ -286,16 +276,12 @@ struct MigrationView : PartsForTest {
   MigrationView() : PartsForTest('a') {}
 };
 
-TEST_F(MigrationView, shows_the_target_and_its_replicas) {
+TEST_F(MigrationView, shows_the_target) {
   SlotMigration migration{.name = "m", .slots = set({95, 104}), .target = id('b')};
-  node('x').primary = node('y').primary = id('b');
-  node('y').set(kFailed, true);
   const View view = look(state, migration);
   EXPECT_TRUE(view.is_primary && !view.has_grant && !view.is_lost);
   EXPECT_EQ(view.owned, 5U);
   EXPECT_EQ(view.to->host, "b");
-  EXPECT_EQ(count_replicas(state, id('b')).all, 2U);
-  EXPECT_EQ(count_replicas(state, id('b')).working, 1U);
   node('b').set(kFailed, true);
   EXPECT_TRUE(look(state, migration).is_lost);
 }

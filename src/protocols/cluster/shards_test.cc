@@ -33,7 +33,7 @@ struct ShardOfPrimary : Shards {
 };
 
 TEST_F(Shards, have_one_id_that_their_primary_says) {
-  hear('y', 'o');  // an earlier version tells one of its own
+  hear('y', 'o');  // a replica of Redis may tell one of its own
   EXPECT_EQ(of('x'), id('s'));
   EXPECT_EQ(of('y'), id('s'));
   EXPECT_EQ(told_to('b'), id('s'));

@@ -141,8 +141,8 @@ void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) 
   stage_ = Stage::securing;
 }
 
-// Redis, Valkey, proxies and Banyan up to version 0.4 do not know the question, and a writable
-// replica keeps no copies. Other errors, such as BUSY, are left to the keys.
+// Redis, Valkey and proxies do not know the question, and a writable replica keeps no copies.
+// Other errors, such as BUSY, are left to the keys.
 void KeyMigration::on_offer(const std::string& error, UnixMs now, Actions& out) {
   if (--offers_ > 0) return;
   const bool is_forbidden = error.starts_with("NOPERM");

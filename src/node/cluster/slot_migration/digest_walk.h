@@ -1,8 +1,5 @@
 // DigestWalk: computes a digest of the present data of some slots while the node goes on. Two nodes
-// with the same data get the same digest.
-//
-// Nodes after version 0.4 compare the checksum of data/persist/checksum_format.h. For older ones,
-// the background thread loads a copy of each value and computes the digest of DEBUG DIGEST.
+// with the same data get the same digest, which is the checksum of data/persist/checksum_format.h.
 //
 // Threads   The main worker's.
 // Failure   Reported to `over`.
@@ -21,8 +18,7 @@ class DigestWalk {
  public:
   using Over = std::move_only_function<void(Result<std::string>)>;
   // Called alone on the node: the digest is of this moment.
-  DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::SlotSet& slots, bool is_checksum,
-             Over over);
+  DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::SlotSet& slots, Over over);
   ~DigestWalk();
 
   // Runs a slice; true if it could continue at once.

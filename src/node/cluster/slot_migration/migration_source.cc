@@ -58,9 +58,7 @@ void MigrationSource::Attempt::tell(const moving::Event& event) {
 void MigrationSource::tell(const moving::Event& event) {
   const Worker::Inside inside(worker_);
   moving::Actions actions;
-  core_.on(event, moving::look(member_.state(), migration_),
-           moving::count_replicas(member_.state(), migration_.target), worker_.loop().now(),
-           actions);
+  core_.on(event, moving::look(member_.state(), migration_), worker_.loop().now(), actions);
   carry_out(actions);
 }
 
@@ -119,7 +117,7 @@ void MigrationSource::carry_out(const moving::Actions& actions) {
             [&](const moving::Ask& a) { ask(a); },
             [&](const moving::Copy& a) { copy(a); },
             [&](const moving::SendWrites&) { attempt_->stream->send_writes(); },
-            [&](const moving::TakeDigest& a) { take_digest(a.is_checksum); },
+            [&](const moving::TakeDigest&) { take_digest(); },
             [&](const moving::PauseWriters& a) { pause_writers(a.length); },
             [&](const moving::Grant&) { grant(); },
             [&](const moving::Stop&) { stop(); },
@@ -161,9 +159,8 @@ void MigrationSource::send_functions() {
 }
 
 void MigrationSource::copy(const moving::Copy& action) {
-  const encodings::Division division{.bytes_min = 256UL * 1024,
-                                     .is_for_banyan = action.is_for_banyan,
-                                     .takes_blocks = action.takes_blocks};
+  const encodings::Division division{
+      .bytes_min = 256UL * 1024, .is_for_banyan = action.is_for_banyan, .takes_blocks = true};
   send_functions();
   attempt_->stream.emplace(node_, abandoned_, attempt_->connection, migration_.slots, division,
                            [attempt = attempt_.get()](const std::string& error) {
@@ -173,10 +170,10 @@ void MigrationSource::copy(const moving::Copy& action) {
   migration_.keys = attempt_->stream->keys();
 }
 
-void MigrationSource::take_digest(bool is_checksum) {
+void MigrationSource::take_digest() {
   worker_.alone([&] {
     attempt_->digest.emplace(
-        node_, abandoned_, migration_.slots, is_checksum,
+        node_, abandoned_, migration_.slots,
         [attempt = attempt_.get()](const Result<std::string>& digest) {
           attempt->tell(moving::Digested{digest ? *digest : digest.error().describe()});
         });

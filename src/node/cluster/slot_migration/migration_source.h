@@ -48,7 +48,7 @@ class MigrationSource {
   void send_question(const cluster::slot_migration::Ask& action);
   void send_functions();
   void copy(const cluster::slot_migration::Copy& action);
-  void take_digest(bool is_checksum);
+  void take_digest();
   void pause_writers(Duration length);
   void grant();
   void stop();

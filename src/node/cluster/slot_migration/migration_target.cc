@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/too_old.h"
 #include "node/active/active_site.h"
 #include "node/replication/replication.h"
 
@@ -89,18 +90,25 @@ Result<bool> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration
   return is_for_banyan;
 }
 
-Result<> MigrationTarget::send_digest(std::uint64_t client, bool is_checksum, DeferredReply held) {
+Result<> MigrationTarget::send_digest(std::uint64_t client, DeferredReply held) {
   TRY(Incoming * incoming, find(client));
   incoming->migration.state = MigrationState::comparing;
   incoming->digest = std::make_unique<DigestWalk>(
-      member_.node(), abandoned_, incoming->migration.slots, is_checksum,
-      [held](Result<std::string> digest) {
+      member_.node(), abandoned_, incoming->migration.slots, [held](Result<std::string> digest) {
         answer(held, [digest = std::move(digest)](resp::ReplyWriter& reply) {
           digest ? reply.bulk(*digest) : reply.error(digest.error());
         });
       });
   member_.node().wake_main();
   return {};
+}
+
+Result<> MigrationTarget::refuse_old_source(std::uint64_t client) {
+  TRY(const Incoming* incoming, find(client));
+  const cluster::Node* const source = member_.state().find(incoming->migration.source);
+  if (source == nullptr) return fail("The target does not know the source node");
+  const cluster::Address& at = source->address;
+  return fail(too_old(fmt::format("the source {}:{}", at.host, at.client_port(at.port == 0))));
 }
 
 Result<> MigrationTarget::take_site_state(std::uint64_t client, Bytes state) {

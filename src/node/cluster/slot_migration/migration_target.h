@@ -2,7 +2,7 @@
 // to each other.
 //
 //   IMPORT name source first last ...   what this connection sends from now on is of these slots
-//   CHECKSUM or DIGEST   of what we have of them (digest_walk.h)
+//   CHECKSUM   of what we have of them (digest_walk.h)
 //   READY   we have all    SERVE   answered when we serve them
 //   SITE state   what an active site knows of them
 //
@@ -31,7 +31,9 @@ class MigrationTarget {
   // `client`: the connection of the source. Returns whether this shard can follow the commands that
   // only Banyan knows.
   Result<bool> begin(std::uint64_t client, cluster::SlotMigration migration);
-  Result<> send_digest(std::uint64_t client, bool is_checksum, DeferredReply held);
+  Result<> send_digest(std::uint64_t client, DeferredReply held);
+  // Answers DIGEST, for which only a source that is too old asks. It always fails.
+  Result<> refuse_old_source(std::uint64_t client);
   Result<> take_site_state(std::uint64_t client, Bytes state);
   Result<> expect(std::uint64_t client);
   Result<> tell_when_served(std::uint64_t client, DeferredReply held);
