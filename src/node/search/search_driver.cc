@@ -82,16 +82,6 @@ void SearchDriver::tick(std::size_t room_for_queries) {
       node_.main_worker().dispatcher().change_alone([this] { tend_failures(); });
       break;
     }
-  if (has_newer_catalogs_) review_newer_catalogs();
-}
-
-// The flag stays set for one more tick after a merge, so that the replicas are checked even if the
-// definition has been dropped at once.
-void SearchDriver::review_newer_catalogs() {
-  bool has_newer = std::exchange(has_merged_newer_, false);
-  for (unsigned database = 0; database < node_.keyspace().database_count(); ++database)
-    has_newer = has_newer || catalog_of(database).needs_whole_engine();
-  has_newer_catalogs_ = has_newer;
 }
 
 bool SearchDriver::may_drop_idle_indexes() const {
@@ -102,9 +92,7 @@ bool SearchDriver::may_drop_idle_indexes() const {
 // A replica leaves the dropping to its primary, and counts the time anew when it is promoted.
 SearchDriver::IdleIndexes SearchDriver::find_idle_indexes() {
   const auto known = std::exchange(last_uses_, {});
-  if (!has_newer_catalogs_ || !may_drop_idle_indexes() || node_.policy().is_replica ||
-      node_.policy().loading)
-    return {};
+  if (!may_drop_idle_indexes() || node_.policy().is_replica || node_.policy().loading) return {};
   const Instant now = node_.main_worker().loop().now();
   IdleIndexes idle;
   for (unsigned database = 0; database < node_.keyspace().database_count(); ++database) {
@@ -189,9 +177,6 @@ void SearchDriver::merge(unsigned database, const search::Catalog& change,
         node_.keyspace(), tables,
         search::Indexes::Host{has_work_, passing_, [this] { return find_room(); }, report}));
   search::Indexes& indexes = *indexes_of(database);
-  if (change.needs_whole_engine()) {
-    has_newer_catalogs_ = has_merged_newer_ = true;
-  }
   free_later(indexes.merge(change, how));
   // A small database is thus indexed before the reply. A file may define thousands of indexes,
   // which then share one scan.

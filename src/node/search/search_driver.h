@@ -78,8 +78,6 @@ class SearchDriver {
            do_work(worker);
   }
 
-  // Whether a catalog has, or had a moment ago, what version 0.4.0 would refuse. Any thread.
-  bool has_newer_catalogs() const { return has_newer_catalogs_.load(); }
   // A TEMPORARY index is dropped only where one server sees all of its use.
   bool may_drop_idle_indexes() const;
   // A coordinator has treated this server as a shard, which nothing else reveals in a ring. Any
@@ -108,16 +106,15 @@ class SearchDriver {
   search::Room find_room() const;
   void free_later(search::Indexes::Gone gone);
   void tend_failures();
-  void review_newer_catalogs();
 
   Node& node_;
   const FindUsage find_usage_;
   std::atomic<bool> has_work_ = false, is_scanning_ = false;
-  std::atomic<bool> wants_linking_ = false, has_newer_catalogs_ = false, has_coordinator_ = false;
+  std::atomic<bool> wants_linking_ = false, has_coordinator_ = false;
   const std::shared_ptr<store::TransferMemory> passing_ = std::make_shared<store::TransferMemory>();
   const search::Account account_;
   std::atomic<std::size_t> room_for_queries_ = SIZE_MAX;  // within the budget
-  bool may_scan_ = true, has_merged_newer_ = false;
+  bool may_scan_ = true;
   Survey survey_;
   std::atomic<Duration::rep> build_ticks_ = 0;
   Instant next_survey_{};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/too_old.h"
 #include "resp/index_writes.h"
 #include "search/requests/parse_request.h"
 #include "search/requests/replies.h"
@@ -109,7 +110,7 @@ std::vector<Coordinator::Ask> Coordinator::begin_round(Layout layout) {
   std::vector<Ask> asks;
   for (std::size_t i = 0; i < layout_.shards.size(); ++i) {
     if (phase_ == Phase::comparing) {
-      asks.push_back({i, needs_whole_engine_ ? Words{"FT._CATALOG", "2"} : Words{"FT._CATALOG"}});
+      asks.push_back({i, {"FT._CATALOG", "2"}});  // a shard that is too old refuses the argument
     } else if (phase_ == Phase::gathering) {
       if ((layout_.shards[i].slots & missing_).any())
         asks.push_back({i, ask_for_part(layout_.shards[i])});
@@ -152,12 +153,9 @@ void Coordinator::on_reply(std::size_t shard, const Result<resp::Value>& reply) 
     is_round_whole_ = false;
     obstacle_ = "other clients are changing the same definition";
     change_.reset();
-  } else if (reply->is_error() && needs_whole_engine_ &&
+  } else if (reply->is_error() && phase_ == Phase::comparing &&
              reply->text.contains("wrong number of arguments")) {
-    error_ = fail(fmt::format(
-                      "the shard {} runs version 0.4.0, which lacks this feature; upgrade it first",
-                      name))
-                 .error();
+    error_ = fail(too_old("the shard " + name)).error();
   } else if (reply->is_error()) {
     error_.emplace(Errc::custom, fmt::format("{} (from the shard {})", reply->text, name));
   } else if (const Result<> taken = take(shard, *reply); !taken) {
@@ -262,9 +260,6 @@ Result<Coordinator::Next> Coordinator::end_comparing() {
         return fail(
             "TEMPORARY is not supported with several shards, because none of them sees all uses of "
             "the index");
-    // Only later versions accept the argument with which the catalogs are read again.
-    if (change.entries.needs_whole_engine() && !std::exchange(needs_whole_engine_, true))
-      return Next::round;
     change_ = std::move(change);
     base_ = catalog_.without_word_lists().encode();
   }

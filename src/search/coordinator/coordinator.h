@@ -127,7 +127,7 @@ class Coordinator {
   std::size_t unread_items_ = 0;       // of the lists of words, which the command does not concern
   std::optional<Change> change_;
   std::string base_;  // the encoded catalog on which it was planned, until the arbiter accepts it
-  bool may_have_changed_ = false, needs_whole_engine_ = false, have_differed_ = false;
+  bool may_have_changed_ = false, have_differed_ = false;
 
   Request request_;
   std::optional<Pipeline> pipeline_;

@@ -59,7 +59,7 @@ class Deployment {
   static constexpr int kKeys = 60;
   std::array<ShardForTest, 3> shards;
   double trouble = 0;
-  std::size_t dead = SIZE_MAX;
+  std::size_t dead = SIZE_MAX, old = SIZE_MAX;
   std::function<void()> before_merge;  // is called once
 
  private:
@@ -73,6 +73,8 @@ class Deployment {
     const auto text = [](Bytes bytes) {
       return resp::Value::of_text(resp::Value::Kind::bulk, bytes);
     };
+    if (words[0] == "FT._CATALOG" && words.size() > 1 && number == old)
+      return resp::Value::of_text(resp::Value::Kind::error, "ERR wrong number of arguments");
     if (words[0] == "FT._CATALOG") return text(shard.indexes().catalog().encode());
     if (words[0] == "FT._MERGE") {
       if (before_merge) std::exchange(before_merge, nullptr)();
@@ -82,7 +84,6 @@ class Deployment {
     }
     TRY(Scope scope, Scope::decode(words[1]));
     scope.slots &= owned_[number];
-    scope.takes_all_rows = number != 2;  // a shard of version 0.4.0 does not group
     const std::vector<Bytes> views = views_of(words);
     Execution execution(std::span<const Bytes>(views).subspan(2), ShardForTest::settings(true));
     Result<Found> found = shard.query(execution, scope, [] {});
@@ -128,6 +129,22 @@ TEST(Coordination, a_query_brings_the_latest_definition_to_the_shards_that_lack_
   ASSERT_TRUE(deployment.shards[2].define({"FT.DROPINDEX", "i"}));
   EXPECT_EQ(deployment.ask(kPage).text, "i: no such index");
   for (ShardForTest& shard : deployment.shards) EXPECT_EQ(shard.indexes().find("i"), nullptr);
+}
+
+TEST(Coordination, nothing_is_changed_while_a_shard_is_too_old) {
+  Deployment deployment(1);
+  deployment.old = 2;
+  EXPECT_TRUE(deployment.ask(kCreate).text.starts_with(
+      "ERR the shard c runs a version of Banyan before 0.5.0"));
+  for (ShardForTest& shard : deployment.shards) EXPECT_EQ(shard.indexes().find("i"), nullptr);
+}
+
+TEST(Coordination, a_coordinator_that_is_too_old_is_refused) {
+  std::string scope = Scope{kClusterSlots}.encode();
+  scope.pop_back();
+  const Result<Scope> decoded = Scope::decode(scope);
+  ASSERT_FALSE(decoded);
+  EXPECT_TRUE(decoded.error().describe().contains("upgrade in steps"));
 }
 
 TEST(Coordination, a_change_is_planned_again_if_another_one_has_overtaken_it) {

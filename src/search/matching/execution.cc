@@ -162,7 +162,6 @@ Result<> Execution::match(const Indexes& indexes, const Index& index, std::int64
   selection_->top_score = top_score;
   if (annotator_ != nullptr) annotator_->top_score = top_score;
   selection_->annotator = std::move(annotator_);
-  selection_->keeps_digits = visibility_.scope.takes_all_rows;
   branches_.clear();
   phase_ = Phase::reading;
   return {};
@@ -202,7 +201,7 @@ void Execution::select(const Indexes& indexes, const Index& index) {
   }
 
   std::vector<Stage> stages = is_paged      ? std::vector<Stage>()
-                              : is_part     ? its.stages_of_shard(visibility_.scope.takes_all_rows)
+                              : is_part     ? its.stages_of_shard()
                               : its.nearest ? its.stages_of_coordinator()
                                             : its.stages;
   is_partial_ = !stages.empty() && stages.back().is_partial;

@@ -74,8 +74,6 @@ Result<> Selection::deliver(Pipeline& pipeline, Measure::Near found, std::int64_
   rows_->read(row_, found, work);
   if (annotator != nullptr) annotator->annotate(row_, found.doc, has_changed, work);
   ++delivered;
-  for (Value& value : row_)
-    if (!keeps_digits && value.is(Value::Kind::number)) value.text.clear();
   return pipeline.push(row_, work);
 }
 

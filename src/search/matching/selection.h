@@ -32,7 +32,6 @@ class Selection {
   void freeze(Watch& watch);
   std::size_t memory_bytes() const;
 
-  bool keeps_digits = true;              // see Scope::takes_all_rows
   double top_score = 1;                  // see Branch
   std::unique_ptr<Annotator> annotator;  // may be null
   std::uint64_t delivered = 0;

@@ -1,5 +1,7 @@
 #include "search/requests/parts.h"
 
+#include "base/too_old.h"
+
 namespace banyan::search {
 namespace {
 
@@ -28,7 +30,7 @@ std::string Scope::encode() const {
   for (const std::uint64_t number : {kPartFormat, std::uint64_t{slot_count}, map_version})
     pack_number(out, number);
   pack_slots(out, slots);
-  if (takes_all_rows) pack_number(out, 1);
+  pack_number(out, 1);  // the sender can read partial rows, and numbers with a text
   return out;
 }
 
@@ -36,10 +38,11 @@ Result<Scope> Scope::decode(Bytes bytes) {
   Unpacker in(bytes);
   const bool is_known = in.number() == kPartFormat;
   const Scope scope{static_cast<std::uint32_t>(in.number(kClusterSlots)), in.number(),
-                    unpack_slots(in), !in.is_at_end()};
+                    unpack_slots(in)};
   const std::uint32_t count = scope.slot_count;
   if (!is_known || !in.is_good() || (count != 0 && count != kCodisSlots && count != kClusterSlots))
     return fail("the scope is damaged, or comes from a later version");
+  if (in.is_at_end()) return fail(too_old("the proxy or node that coordinates this command"));
   return scope;
 }
 

@@ -24,8 +24,6 @@ struct Scope {
   // stored a later one, keys may have left it, and it answers for nothing.
   std::uint64_t map_version = 0;
   Slots slots = {};
-  // A coordinator of version 0.4.0 takes neither partial rows nor numbers with a text.
-  bool takes_all_rows = true;
 
   std::string encode() const;
   static Result<Scope> decode(Bytes bytes);

@@ -24,14 +24,14 @@ bool Request::is_sorted_by_nearness() const {
 }
 
 // The nearest documents of all shards must be known before any other stage runs.
-std::vector<Stage> Request::stages_of_shard(bool may_group) const {
+std::vector<Stage> Request::stages_of_shard() const {
   if (nearest || command != Command::aggregate) return {};
   const std::size_t end = count_row_stages(stages);
   std::vector<Stage> part(stages.begin(), stages.begin() + static_cast<std::ptrdiff_t>(end));
   if (end < stages.size() && stages[end].kind == Stage::Kind::arrange) {
     part.push_back(stages[end]);
     part.back().count += std::exchange(part.back().offset, 0);
-  } else if (end < stages.size() && may_group) {
+  } else if (end < stages.size()) {
     part.emplace_back(stages[end]).is_partial = true;
   }
   return part;

@@ -179,7 +179,7 @@ struct Request {
   // Whether FT.SEARCH returns the nearest documents in the order of their distances.
   bool is_sorted_by_nearness() const;
   // The stages that each shard runs, and those that the coordinator then runs on all their rows.
-  std::vector<Stage> stages_of_shard(bool may_group) const;
+  std::vector<Stage> stages_of_shard() const;
   std::vector<Stage> stages_of_coordinator() const;
 };
 

@@ -9,7 +9,7 @@
 namespace banyan::search {
 namespace {
 
-// The packed kind of a number with a text. Version 0.4.0 cannot read it.
+// The packed kind of a number with a text.
 constexpr std::uint64_t kSpelledNumber = 5;
 
 void pack_kind_and_text(std::string& out, Value::Kind kind, Bytes text) {

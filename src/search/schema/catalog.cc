@@ -128,14 +128,6 @@ std::string Catalog::encode(bool with_replaced) const {
   return out;
 }
 
-bool Catalog::needs_whole_engine() const {
-  const auto is_present = [](const auto& each) { return each.second.is_present; };
-  return std::ranges::any_of(word_lists_.items(), is_present) ||
-         std::ranges::any_of(entries_, [](const Named& each) {
-           return each.second.definition != nullptr && each.second.definition->needs_whole_engine();
-         });
-}
-
 Catalog Catalog::without_word_lists() const {
   Catalog part;
   part.entries_ = entries_;

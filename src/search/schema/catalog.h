@@ -60,8 +60,6 @@ class Catalog {
   const Entries& entries() const { return entries_; }
   const WordLists& word_lists() const { return word_lists_; }
   bool is_empty() const { return entries_.empty() && word_lists_.items().empty(); }
-  // Returns whether version 0.4.0 would refuse the catalog.
-  bool needs_whole_engine() const;
   Catalog without_word_lists() const;
   const Entry* find(Bytes name) const;  // null if the name has none
   // Returns the index with this name or alias, or null.

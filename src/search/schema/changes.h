@@ -34,7 +34,7 @@ class Catalogs {
   std::map<std::uint64_t, Catalog> by_database;
 };
 
-// The commands that version 0.4.0 lacked have the text of Redis 8.8.
+// Commands differ in their error for an unknown index. This is the text of Redis 8.8.
 inline std::unexpected<Error> index_not_found(Bytes name) {
   return fail_with_code("INDEX_NOT_FOUND", "Index not found: " + std::string(name.substr(0, 256)));
 }

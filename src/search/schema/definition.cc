@@ -241,15 +241,6 @@ std::vector<Bytes> Definition::savings() const {
   return names;
 }
 
-bool Definition::needs_whole_engine() const {
-  const auto is_new = [](const Field& field) {
-    return field.type == FieldType::shape || !field.phonetic_matcher.empty();
-  };
-  return !payload_field.empty() || stemmed_bytes_min != kUsualStemmedBytesMin ||
-         idle_seconds_max != 0 || is_ideographic(language) || language == "malay" ||
-         language == "tagalog" || std::ranges::any_of(fields, is_new);
-}
-
 Words Definition::words() const {
   Words out = option_words();
   out.emplace_back("SCHEMA");

@@ -76,9 +76,7 @@ struct Definition {
     return option_words() == other.option_words();
   }
   std::vector<Bytes> savings() const;  // NOOFFSETS and its like
-  // Returns whether version 0.4.0 would refuse the definition.
-  bool needs_whole_engine() const;
-  Words option_words() const;  // those before SCHEMA
+  Words option_words() const;          // those before SCHEMA
   Words words() const;
   bool operator==(const Definition&) const = default;
 };

@@ -19,7 +19,7 @@ Result<> list_from_catalog(Call& call) {
   return search::write_from_catalog(call.reply, catalog, call.words);
 }
 
-// Version 0.4.0 refuses the argument, so a coordinator changes nothing that it could not merge.
+// With the argument, a coordinator makes sure that this shard is not too old for its changes.
 Result<> read_catalog(Call& call) {
   if (call.size() > 2 || (call.size() == 2 && call.arg(1) != "2")) return fail(Errc::syntax);
   call.reply.bulk(node_of(call).search().catalog_of(call.db.number()).encode());
@@ -87,7 +87,7 @@ constexpr CommandSpec kConfigSubcommands[] = {
                .flags = kOfSettings,
                .syntax = "[option]",
                .run = get_search_settings}),
-    // It is outside the category @search, which Banyan 0.4 gave to applications.
+    // It is outside the category @search, which applications are given.
     {.name = "ft.config|set",
      .summary = "Changes a setting of search.",
      .complexity = "O(N) in the settings.",
