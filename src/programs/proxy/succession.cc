@@ -1,13 +1,16 @@
 #include "programs/proxy/succession.h"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include "base/number.h"
+#include "base/too_old.h"
 #include "net/kernel_listener.h"
 #include "net/passed_stream.h"
 #include "os/daemon.h"
 #include "os/program.h"
 #include "programs/proxy/core/drain.h"
+#include "programs/proxy/sessions/session_handover.h"
 
 namespace banyan::proxy {
 namespace {
@@ -23,7 +26,7 @@ constexpr std::uint64_t kClientsMeanwhile = 1'000'000;
 // The first byte of a message gives its kind.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
 constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q', kTopology = 'T';
-// Banyan 0.1 cannot receive a client's state in parts, and accepts one of up to this size.
+// A larger script, or state of a client, is sent in several messages.
 constexpr std::size_t kPartBytes = 176UL * 1024;
 // The topologies are sent before the successor reads, so they must fit into the socket's buffer.
 constexpr std::size_t kTopologyBytesMax = 16UL * 1024;
@@ -46,6 +49,7 @@ Succession::Succession(net::KernelEnv& env, Proxy& proxy, std::vector<std::strin
       proxy_(proxy),
       command_(command_of(std::move(arguments))),
       log_(std::move(log)),
+      parent_(::getppid()),
       link_(std::move(predecessor)) {}
 
 Succession::~Succession() { end_link(); }
@@ -108,8 +112,15 @@ void Succession::receive_messages() {
     const std::string text = std::exchange(arriving_, {});
     if (kind == kScriptEnd) proxy_.main_worker().remember_script(text);
     if (kind == kClient && message.descriptor.is_open())
-      proxy_.resume(text, net::make_passed_stream(std::move(message.descriptor)));
+      take_client(text, net::make_passed_stream(std::move(message.descriptor)));
   }
+}
+
+// Nothing shows the version of a predecessor before its first client, when it no longer serves.
+void Succession::take_client(const std::string& state, std::unique_ptr<Stream> stream) {
+  if (!is_described_by_old_release(state)) return proxy_.resume(state, std::move(stream));
+  if (!std::exchange(has_refused_clients_, true))
+    log_(too_old(fmt::format("disconnecting the clients of the predecessor: process {}", parent_)));
 }
 
 // ---- In the predecessor.

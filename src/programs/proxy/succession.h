@@ -10,7 +10,8 @@
 //               connections, so those stay here, and the process exits when they have ended.
 // Threads       Only the main loop's thread uses it.
 // Failure       If the successor does not start, nothing changes. Clients without TLS that cannot
-//               leave within a minute are disconnected.
+//               leave within a minute are disconnected, and so are those of a predecessor that is
+//               too old.
 #pragma once
 
 #include <deque>
@@ -68,12 +69,14 @@ class Succession final : private net::Source {
   void wait_for_clients(Instant deadline, const std::function<void()>& then);
   void stay_with_encrypted();
   void receive_messages();
+  void take_client(const std::string& state, std::unique_ptr<Stream> stream);
   void end_link();
 
   net::KernelEnv& env_;
   Proxy& proxy_;
   const std::vector<std::string> command_;
   const Log log_;
+  const std::int64_t parent_;  // the process id of the predecessor, if there is one
   Link link_;
   net::SourceId id_ = net::SourceId::none;
   std::uint32_t watched_ = 0;
@@ -81,7 +84,7 @@ class Succession final : private net::Source {
   bool has_successor_ = false;  // the successor has begun to serve
   bool has_left_ = false;       // the last client has left
   bool is_ending_ = false;      // end() has been called
-  bool is_signalled_ = false;
+  bool is_signalled_ = false, has_refused_clients_ = false;
   int status_ = 0;                   // with which the process exits
   bool is_replacement_due_ = false;  // SIGUSR1 came while the predecessor still had clients
   std::deque<OutgoingMessage> leaving_;

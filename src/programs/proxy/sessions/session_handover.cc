@@ -37,24 +37,19 @@ client::Words read_marked(Bytes word) {
   return {command.begin(), command.end()};
 }
 
-// Versions before 0.5 do not describe these.
-struct Additions {
-  std::optional<ClientState> state = {};
-  std::optional<std::string> handshake = {};
-};
+// The description of a client is a series of commands: its facts, its `state`, and the parts that
+// only some clients have. A successor passes over commands that it does not know.
+ClientState read_state(const std::vector<Bytes>& words) {
+  ClientState state;
+  for (std::size_t i = 1; i + 1 < words.size(); i += 2) state.emplace(words[i], words[i + 1]);
+  return state;
+}
 
-// A successor may be older than 0.4, and would then take an unknown word for a channel. It reads
-// only the first command of the state, so each newer part of the state is a further command.
-void resume_addition(Client& client, const std::vector<Bytes>& words, Additions& additions) {
-  if (words.size() >= 2 && words[0] == "notice" &&
+void resume_addition(Client& client, const std::vector<Bytes>& words) {
+  if (words.size() == 3 && words[0] == "notice" &&
       parse_unsigned(words[1]).value_or(0) <= static_cast<unsigned>(NoticeWish::either)) {
     client.notice.wish = static_cast<NoticeWish>(parse_unsigned(words[1]).value_or(0));
-    if (words.size() == 3) additions.handshake = words[2];
-  }
-  if (!words.empty() && words[0] == "state") {
-    additions.state.emplace();
-    for (std::size_t i = 1; i + 1 < words.size(); i += 2)
-      additions.state->emplace(words[i], words[i + 1]);
+    client.notice.handshake = words[2];
   }
   if (words.size() == 4 && words[0] == "receipt")
     client.open_receipts.open({.fingerprint = parse_unsigned(words[1]).value_or(0),
@@ -141,23 +136,27 @@ std::string describe_for_successor(Client& client) {
   std::vector<Bytes> parts = {"state"};
   for (const auto& [name, value] : state) parts.insert(parts.end(), {name, value});
   resp::append_command(out, parts);
-  // Banyan 0.4 reads only the short form, and takes the client for one that can move.
-  const std::string wish = std::to_string(static_cast<int>(client.notice.wish));
-  if (departure_of(client) == Departure::moving) resp::append_command(out, {"notice", wish});
   if (client.notice.wish != NoticeWish::no_notice)
-    resp::append_command(out, {"notice", wish, client.notice.handshake});
+    resp::append_command(out, {"notice", std::to_string(static_cast<int>(client.notice.wish)),
+                               client.notice.handshake});
   for (const OpenReceipts::Receipt& each : client.open_receipts.all())
     resp::append_command(out, {"receipt", std::to_string(each.fingerprint), each.caller,
                                std::to_string(each.number)});
   return out;
 }
 
+bool is_described_by_old_release(Bytes state) {
+  (void)take_command(state);
+  const std::vector<Bytes> second = take_command(state);
+  return second.empty() || second[0] != "state";
+}
+
 void resume_from_predecessor(Client& client, Bytes state) {
   const std::vector<Bytes> first = take_command(state);
   const Words words = first;
   if (words.size() < kFactWords) return client.close();
-  Additions additions;
-  while (!state.empty()) resume_addition(client, take_command(state), additions);
+  const ClientState expected = read_state(take_command(state));
+  while (!state.empty()) resume_addition(client, take_command(state));
   ClientFacts& facts = client.connection().facts();
   facts.since -= read_number(words[2]) * 1ms;
   facts.name = words[3];
@@ -169,9 +168,7 @@ void resume_from_predecessor(Client& client, Bytes state) {
   Access access = read_access(words, facts.id);
   access.pin = client.login().pool().pool().pin_of(words[11]);
   client.enter(access);
-  client.login().set_selected(additions.state ? additions.state->contains("database")
-                                              : access.database !=
-                                                    client.login().pool().first_access().database);
+  client.login().set_selected(expected.contains("database"));
   if (client.login().access().is_tracking()) client.tracking().on_forgotten();
   if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
   for (const Bytes word : words.subspan(kFactWords)) {
@@ -181,11 +178,7 @@ void resume_from_predecessor(Client& client, Bytes state) {
     if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
     client.subscriptions().add({way, std::string(word.substr(1))}, true);
   }
-  if (additions.state && *additions.state != state_of(client)) return client.dismiss();
-  // Banyan 0.4 does not tell what belonged to the handshake, so only the protocol counts.
-  if (client.notice.wish != NoticeWish::no_notice)
-    client.notice.handshake = additions.handshake.value_or(
-        state_of(client).size() == 1 ? describe_handshake(client) : "");
+  if (expected != state_of(client)) return client.dismiss();
   if (!client.input().held().empty()) client.connection().schedule();
 }
 

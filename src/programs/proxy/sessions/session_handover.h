@@ -21,6 +21,8 @@ bool may_leave(Client& client);
 // Returns the words, encoded as a command. Further commands follow with optional parts of the
 // state.
 std::string describe_for_successor(Client& client);
+// Returns whether the predecessor that wrote this is too old, so that its client cannot be resumed.
+bool is_described_by_old_release(Bytes state);
 // Requires a new client.
 void resume_from_predecessor(Client& client, Bytes state);
 

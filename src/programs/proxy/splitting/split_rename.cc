@@ -50,8 +50,8 @@ class SplitRename final : public SplitCall {
   bool is_copy() const { return name_ == "copy"; }
 
   // The source may be old, but its copy is a new write, which a failover could lose. The shard of
-  // the destination must therefore take custody of it, as in a slot move. Redis, Valkey and Banyan
-  // 0.4 do not know the question, and a user may lack the right to ask it.
+  // the destination must therefore take custody of it, as in a slot move. Redis and Valkey do not
+  // know the question, and a user may lack the right to ask it.
   void on_offer(const Outcome& offer) {
     const Bytes error = offer.error();
     if (offer.is_bad() && !error.starts_with("-ERR") && !error.starts_with("-NOPERM"))
