@@ -36,8 +36,7 @@ struct Disk {
   std::int64_t room = 0, size = 0;
 };
 
-// `total` is the memory of the server's machine or container, or 0 if that is not known. A server
-// before version 0.4 reports no disk, and derives its limit as if it had none.
+// `total` is the memory of the server's machine or container, or 0 if that is not known.
 MemoryLimit limit_of(const SettingValues& values, std::int64_t total, Disk disk = {});
 
 }  // namespace banyan::deploy

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 
+#include "base/too_old.h"
 #include "deploy/cluster_view.h"
 #include "deploy/differences.h"
 #include "deploy/losses.h"
 #include "deploy/memory_limit.h"
 #include "deploy/settings.h"
 #include "deploy/slot_moves.h"
+#include "resp/info_text.h"
 
 namespace banyan::deploy {
 namespace {
@@ -255,11 +257,8 @@ Outlook outlook_of(const View& view) {
       add_once(change.is_start_only ? outlook.at_restart : outlook.changes,
                fmt::format("Set {} to \"{}\"{}.", change.name, change.value,
                            member->is_sentinel ? " on the Sentinels" : ""));
-    if (member->is_wanted && member->is_sentinel && view.description.tls &&
-        !member->settings.contains("tls-cert-file"))
-      outlook.warnings.push_back(fmt::format(
-          "The Sentinel {} runs an earlier version, which does not report its certificate files.",
-          member->name));
+    if (const Bytes version = resp::info_field(member->info, "banyan_version"); is_too_old(version))
+      outlook.warnings.push_back(too_old(member->name, version) + ".");
   }
   outlook.losses = losses_of_settings(view);
   std::ranges::move(losses_of_moves(view, true), std::back_inserter(outlook.losses));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/too_old.h"
 #include "deploy/cluster_view.h"
 #include "deploy/settings.h"
 #include "options/digest.h"
@@ -26,9 +27,7 @@ std::string rendered_digest(const Options& options) {
 }
 
 Companion compare(const Service& service, Bytes digest, Bytes rendered) {
-  if (digest.empty())
-    return {service, State::doubtful,
-            name_of(service) + " runs an earlier version, which does not report its options."};
+  if (digest.empty()) return {service, State::doubtful, too_old(name_of(service)) + "."};
   if (digest == rendered) return {service};
   return {service, State::outdated,
           fmt::format("Give {} the described options.", name_of(service))};

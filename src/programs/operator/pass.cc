@@ -2,12 +2,14 @@
 
 #include <fmt/ranges.h>
 
+#include "base/too_old.h"
 #include "deploy/slot_moves.h"
 #include "programs/operator/held_changes.h"
 #include "programs/operator/parts.h"
 #include "programs/operator/pod_size.h"
 #include "programs/operator/pods.h"
 #include "programs/operator/secrets.h"
+#include "resp/info_text.h"
 
 namespace banyan::kubernetes {
 namespace {
@@ -120,6 +122,20 @@ class Pass {
     return {};
   }
 
+  // The pods that this operator would make do not suit such a server. A spec with another image is
+  // accepted, so that the server can be upgraded.
+  Result<> check_versions(const Scene& scene) const {
+    for (const deploy::Seen& seen : scene.view.members) {
+      const Bytes version = resp::info_field(seen.info, "banyan_version");
+      const Object* const pod = is_too_old(version) ? inventory_.find(kPod, seen.name) : nullptr;
+      if (pod == nullptr) continue;
+      for (const Object& container : at(*pod, "spec.containers").items)
+        if (at(container, "image").text == scene.description.image)
+          return fail(too_old(seen.name, version) + ".");
+    }
+    return {};
+  }
+
   // Puts the accepted values in the place of those that would cost keys. If that does not avoid the
   // cost, as when any restart has one, keep_workloads() refuses it.
   Result<> hold_back_costs(Scene& scene, Resource& resource, Goal goal, int servers) {
@@ -184,6 +200,7 @@ class Pass {
     TRY_DO(observe(scene, resource));
     if (const Result<> retained = retain_claims(scene); !retained) add_error(retained.error());
     if (is_paused_) return fail("The resource is paused.");
+    TRY_DO(check_versions(scene));
     TRY_DO(hold_back_costs(scene, resource, goal, servers));
     const Result<NextStep> routing = keep_routing(scene), volumes = keep_volumes(scene);
     // No pod may hear of a password that is not in the internal Secret.

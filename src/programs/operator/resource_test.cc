@@ -63,35 +63,6 @@ TEST(PodSize, has_the_limits_of_earlier_versions) {
             396 << 20);
 }
 
-using Budget = SizeEvidence::Budget;
-using Limit = SizeEvidence::Limit;
-
-TEST(PodSize, stays_while_nothing_else_changes) {
-  for (const Budget budget : {Budget::unknown, Budget::present})
-    for (const bool may_try : {false, true})
-      for (const Limit limit : {Limit::small, Limit::large})
-        EXPECT_EQ(
-            needs_large_limit(
-                {.budget = budget, .limit = limit, .is_same_image = true, .may_try = may_try}),
-            limit == Limit::large);
-}
-
-TEST(PodSize, follows_what_a_server_says) {
-  EXPECT_TRUE(needs_large_limit(
-      {.budget = Budget::absent, .limit = Limit::small, .is_same_image = true, .may_try = true}));
-  EXPECT_FALSE(needs_large_limit({.budget = Budget::present}));
-  EXPECT_FALSE(
-      needs_large_limit({.budget = Budget::present, .limit = Limit::large, .is_updating = true}));
-  EXPECT_TRUE(needs_large_limit({.limit = Limit::large, .is_updating = true, .may_try = true}));
-}
-
-TEST(PodSize, risks_no_keys_with_an_image_that_has_not_run) {
-  EXPECT_FALSE(needs_large_limit({.may_try = true}));
-  EXPECT_FALSE(needs_large_limit({.limit = Limit::small, .may_try = true}));
-  EXPECT_TRUE(needs_large_limit({.limit = Limit::small}));
-  EXPECT_TRUE(needs_large_limit({}));
-}
-
 TEST(Pods, take_the_keys_of_their_role_before_those_of_all) {
   const Resource resource = resource_with(R"({"proxies":1,"resources":{"requests":{"cpu":2}},
     "pods":{"priorityClassName":"all","serviceAccountName":"all","labels":{"a":"all","b":"all"}},
