@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades deployments from an earlier version, with a kill right after each step.
+"""Upgrades deployments from the previous release, with a kill right after each step.
 
 A client writes all the time, to any server that accepts a write. After each step, the primary must
 have every write that a replica had confirmed, and in quorum mode every acknowledged write. With

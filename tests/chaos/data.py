@@ -20,7 +20,6 @@ LARGE_ELEMENTS = 500
 HEAVY_VECTORS = 2400
 DELETED_MEMBERS = 3000
 WITHOUT_JSON = setups.OTHER_PRODUCTS
-WITHOUT_NEW_TYPES = f"{setups.OTHER_PRODUCTS} {setups.PREVIOUS}"
 SMALL_DOCUMENT = '{"count":0,"list":[],"members":{}}'
 # A server keeps both of these containers in pieces. The driver of the library takes no spaces.
 LARGE_DOCUMENT = json.dumps({"count": 0, "list": [None] * 300, "members": dict.fromkeys(range(70))},
@@ -169,12 +168,12 @@ TYPES = [
     Data("large-documents", excludes=WITHOUT_JSON, document=LARGE_DOCUMENT, read=read_document,
          write=add_to_document),
     Data("vector-sets", excludes=WITHOUT_JSON, write=add_vector, read=read_vectors),
-    Data("time-series", excludes=WITHOUT_NEW_TYPES, write=add_sample, read=read_series),
-    Data("compactions", excludes=WITHOUT_NEW_TYPES, stock=stock_compaction, write=add_sample,
+    Data("time-series", excludes=setups.OTHER_PRODUCTS, write=add_sample, read=read_series),
+    Data("compactions", excludes=setups.OTHER_PRODUCTS, stock=stock_compaction, write=add_sample,
          read=lambda call, key, marks: read_series(call, f"{key}:sums", marks)),
-    Data("arrays", excludes=WITHOUT_NEW_TYPES, write=lambda key, mark: ("ARINSERT", key, mark),
+    Data("arrays", excludes=setups.OTHER_PRODUCTS, write=lambda key, mark: ("ARINSERT", key, mark),
          read=lambda call, key, _: counted([text for _, text in call("ARSCAN", key, 0, 10**9)])),
-    Data("t-digests", excludes=f"{WITHOUT_NEW_TYPES} relay-onto-old-keys", weight=0.5,
+    Data("t-digests", excludes=f"{setups.OTHER_PRODUCTS} relay-onto-old-keys", weight=0.5,
          stock=lambda key: [("TDIGEST.CREATE", key)], mark=lambda _: "increment",
          write=lambda key, _: ("TDIGEST.ADD", key, 1), read=read_observations,
          loss_error="T-Digest: key does not exist"),

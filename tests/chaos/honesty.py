@@ -35,7 +35,7 @@ def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
     if "own disk" in replication.get("replica_failed_write", ""):
         return True
     log = member.log.read_bytes()
-    # Redis and earlier versions of Banyan write the second phrase.
+    # Redis writes the second phrase.
     begun = max(map(log.rfind, (b"begins a full synchronisation", b"Full resync from")))
     return replication.get("master_sync_in_progress") == "1" or begun > \
         max(map(log.rfind, (b"Finished with success", b"Successful partial", b"is starting")))

@@ -47,7 +47,7 @@ def read_options(words: list[str]) -> argparse.Namespace:
         help=f"rows, separated by commas, to which their tables are limited; or {NO_FAULTS}")
     add("--bin", type=Path, default=TESTS.parent / "build/checked/bin", metavar="DIR",
         help="the programs to test; the default is this checkout, with assertions on")
-    add("--previous", type=Path, metavar="DIR", help="the programs of an earlier version")
+    add("--previous", type=Path, metavar="DIR", help="the programs of the previous release")
     add("--replay", type=Path, metavar="FILE", help="run this plan, which a failed trial has left")
     add("--rounds", type=count, default=20 if selected else 3,
         help="of events, for each deployment (%(default)s)")

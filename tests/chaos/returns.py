@@ -142,8 +142,6 @@ RETURNS = Table("a node returns", [
            needs=(STOPPING, "a-primary a-replica a-sentinel a-machine")),
     Return("at-new-address", needs=(STOPPING, "host-names"), prepare=readdress),
     Return("stranger-at-old-address", prepare=give_address_to_stranger,
-           # Sentinels of an earlier version take every process for a member.
-           needs=(STOPPING, "host-names", "a-primary a-replica a-machine",
-                  f"banyan-only servers sharded-without-sentinels {setups.CLUSTERS}"),
+           needs=(STOPPING, "host-names", "a-primary a-replica a-machine"),
            excludes=setups.OTHER_PRODUCTS),  # they resolve a name once, and trust the address
 ], least=0)

@@ -66,9 +66,7 @@ def check_reads(workload: Workload, story: Story) -> None:
 
 
 def check_strangers(deployment: Deployment) -> None:
-    # The Sentinels of other programs take every process for a member.
-    knows_strangers = deployment.plan.has("banyan-only") or not deployment.has_sentinels
-    for stranger in deployment.strangers if knows_strangers else []:
+    for stranger in deployment.strangers:
         keys = insist(partial(stranger.call, "KEYS", "*"), READ_LIMIT_S)
         if not stranger.leads():
             deployment.journal.find("safety/stranger", f"{stranger} was made a replica")

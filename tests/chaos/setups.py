@@ -5,7 +5,6 @@ from .rows import Row, Table
 
 WITH_SENTINELS = "sentinel leases quorum sharded"
 CLUSTERS = "cluster quorum-cluster"
-PREVIOUS = "with-previous-banyan from-previous-banyan"
 SHARDED = "sharded sharded-without-sentinels"
 QUORUMS = "quorum quorum-cluster"
 SITES = "two-sites three-sites"
@@ -99,7 +98,7 @@ OPTIONS = [
         # The ballast fits into this budget only once, and leaves little room for data in transit.
         Option("tight-budget", own_lines=("memory-budget 72mb",)),
         # Before each command, all values move to the disk.
-        Option("data-on-disk", needs=("one-site",), excludes=PREVIOUS,
+        Option("data-on-disk", needs=("one-site",),
                own_lines=("data-disk-size 64mb", "data-disk-eager yes")),
         # The dashboard balances, but only skew-memory makes a shard busy enough for it.
         Option("balanced", needs=(CLUSTERS, *ONE_SITE_OF_OURS),
