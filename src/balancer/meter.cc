@@ -21,7 +21,8 @@ double memory_limit_of(const Facts& facts) {
 std::string trouble_of(const std::string& address, const Node& node) {
   const Facts& facts = node.facts;
   if (!node.is_up()) return address + " does not answer, or refuses the login.";
-  if (facts.workers == 0) return address + " runs Redis, Valkey or Banyan 0.4.";
+  if (facts.workers == 0)
+    return address + " runs Redis, Valkey or a version of Banyan that is too old.";
   if (facts.is_loading) return address + " is loading its data.";
   if (facts.is_indexing) return address + " is building its indexes.";
   if (facts.is_replica && !node.is_following()) return address + " does not follow its primary.";

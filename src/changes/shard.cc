@@ -193,9 +193,7 @@ ShardProgress Shard::progress() const {
   ShardProgress progress{.name = name_, .settled = follower_->position(), .after = after_};
   if (!needs_snapshot_.empty()) progress.settled.reset();
   if (progress.settled && sent_ > progress.settled->at.offset) progress.sent = sent_;
-  // Where possible, the position file of a single shard keeps the format that Banyan 0.1 can read.
-  const bool needs_slots = context_.output.is_server() || !name_.empty() || tenure_.has_arrivals();
-  if (has_slots() && !trusts_first_claim_ && needs_slots)
+  if (has_slots() && !trusts_first_claim_)
     progress.slots = tenure_.at(progress.settled ? progress.settled->at.offset : 0);
   return progress;
 }

@@ -13,8 +13,7 @@
 // Invariants    At most one question to each site is outstanding.
 // Threads       Only the event loop's thread.
 // Failure       If the local site does not answer, it is asked again. If another site does not
-//               answer, or runs a version before 0.3, which does not know the question, the caller
-//               no longer waits for that site.
+//               answer, or refuses the question, the caller no longer waits for that site.
 #pragma once
 
 #include <map>

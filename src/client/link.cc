@@ -144,8 +144,7 @@ void Link::ask_for_run_id() {
   });
 }
 
-// Redis, Valkey and Banyan 0.1 do not have CLIENT RECEIPT, and a user may lack the
-// permission to run it.
+// Redis and Valkey do not have CLIENT RECEIPT, and a user may lack the permission to run it.
 void Link::ask_for_receipt(Bytes command) {
   if (command.empty() || refuses_receipts_) return;
   connection_->send_encoded(std::string(command), 1, [this](const resp::Value& reply) {

@@ -126,9 +126,9 @@ void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
 
 // ---- ROLE.
 
-// A replica of 0.4.0 reports itself as a primary until it has loaded its files; the reply to PING
-// shows that it is loading. If ROLE is forbidden, HELLO is used, which every user may run. It
-// reports the role too, but no offsets.
+// A server that is loading its files may report itself as a primary, but cannot serve; the reply to
+// PING shows that. If ROLE is forbidden, HELLO is used, which every user may run. It reports the
+// role too, but no offsets.
 void PrimarySearch::ask_role(Server& server, bool pings, Asker::OnAnswers on_answers) {
   std::vector<Words> question = {{is_role_forbidden_ ? "HELLO" : "ROLE"}};
   if (pings) question.push_back({"PING"});

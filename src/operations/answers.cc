@@ -21,7 +21,7 @@ struct Primary {
   Bytes host, port, error;
 };
 
-// Redis, Valkey and Banyan before 2acc031f do not report that they refuse writes. This class
+// Redis and Valkey do not report that they refuse writes. This class
 // concludes it from their other fields.
 class RefusalSigns {
  public:
@@ -279,7 +279,7 @@ Facts read_info(Bytes text) {
   }
   if (facts.writes_refusal.empty()) facts.writes_refusal = signs.refusal(facts);
   if (facts.is_replica) facts.primary = address_text(primary.host, primary.port);
-  if (!primary.error.empty())  // it adds advice to the peer's error, also before version 0.3
+  if (!primary.error.empty())  // it adds advice to the peer's error
     facts.link_errors.insert(facts.link_errors.begin(),
                              {facts.primary, "", std::string(primary.error)});
   return facts;

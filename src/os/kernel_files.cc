@@ -181,9 +181,7 @@ Result<std::unique_ptr<File>> create_public(const std::string& path) {
 
 bool remove_if_abandoned(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
-  // Versions before 0.4 mark their files with flock().
-  return file.is_open() && ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 &&
-         ::flock(file.get(), LOCK_UN) == 0 && take_mark(file.get()) && ::unlink(path.c_str()) == 0;
+  return file.is_open() && take_mark(file.get()) && ::unlink(path.c_str()) == 0;
 }
 
 Result<std::unique_ptr<File>> KernelFiles::open_append(const std::string& path) {

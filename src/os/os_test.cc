@@ -179,12 +179,6 @@ TEST_F(FilesTest, no_lock_covers_the_content_of_a_created_file) {
   EXPECT_EQ(::flock(other.get(), LOCK_EX | LOCK_NB), 0);
 }
 
-TEST_F(FilesTest, a_file_that_an_earlier_version_writes_is_not_abandoned) {
-  const Descriptor file(::open(at("temp").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  ASSERT_EQ(::flock(file.get(), LOCK_SH), 0);
-  EXPECT_FALSE(remove_if_abandoned(at("temp")));
-}
-
 TEST_F(FilesTest, a_lock_is_held_by_one) {
   auto lock = files.lock(at("lock"));
   ASSERT_TRUE(lock);

@@ -51,7 +51,7 @@ struct JsonChange : testing::Test, commands::SiteRules {
   commands::Harness primary{keys::data_families()}, replica{keys::data_families()};
 };
 
-// Replicas of version 0.4.0 cannot parse these paths.
+// The JSON module of a replica may be unable to parse these paths.
 TEST_F(JsonChange, no_expression_gets_into_the_log) {
   const std::string path = "$[?!(@.length() in [5])]";
   const Words writes[] = {{"JSON.SET", "k", path, "1"},

@@ -15,7 +15,7 @@ namespace banyan::vector_sets {
 inline constexpr Bytes kStoredWord = "STORED";
 inline constexpr std::size_t kPackedWord = 3, kNameWord = 4;
 
-// `level` is that of the element in the graph. Version 0.4 ignores it.
+// `level` is that of the element in the graph.
 inline std::string pack(const Form& form, Bytes vector, std::optional<unsigned> level = {}) {
   const std::uint32_t figures[] = {
       form.dimension, form.input_dimension, form.links,

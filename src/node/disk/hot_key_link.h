@@ -7,8 +7,8 @@
 // Cost         Nothing while no value is on disk. Otherwise the primary looks at up to 200,000 keys
 //              a second. One round brings at most half of the memory limit back from the disk.
 // Threads      The main worker's.
-// Failure      After an error, it logs the cause once, and asks again a minute later. Redis, Valkey
-//              and Banyan 0.4 refuse the question.
+// Failure      After an error, it logs the cause once, and asks again a minute later. Redis and
+//              Valkey refuse the question.
 #pragma once
 
 #include "client/transport/connection.h"

@@ -118,7 +118,7 @@ void describe_next_index(const std::shared_ptr<IndexListing>& listing) {
   const auto on_info = [listing, done](const Result<Value>& info) {
     if (!info || (info->is_error() && info->text.starts_with("TRYAGAIN")))
       return (void)refuse_failed_search(listing->request.call, info);
-    // Servers before Banyan 0.5 and Redis 8.10 refuse the command, and show no aliases.
+    // Redis before 8.10 refuses the command, and shows no aliases.
     call_indexes(listing->request.call.context, listing->request.scope,
                  {"FT.ALIASLIST", listing->names[done]},
                  [listing, done, info = *info](const Result<Value>& aliases) {

@@ -315,7 +315,7 @@ void note_progress(const Group& group, Peer& replica, const Address& to, Step& s
     replica.move = Move::in_progress;
     step.announce(Level::notice, "+slave-reconf-inprog", group, replica);
   }
-  // Banyan 0.1 may refuse the new primary, and must not hold up the others.
+  // A replica that keeps writes which the new primary lacks must not hold up the others.
   if (replica.move == Move::in_progress &&
       (replica.info->is_link_up || replica.info->refuses_copy)) {
     replica.move = Move::done;

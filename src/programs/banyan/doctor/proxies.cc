@@ -13,16 +13,11 @@ namespace {
 
 using operations::Level;
 
-// Returns the URLs of the servers behind a proxy. Before version 0.4, its INFO has no URLs, and
-// names only the first server of each group.
+// Returns the URLs of the servers behind a proxy.
 std::vector<std::string> urls_in(const Fields& info) {
   std::vector<std::string> urls;
   for (const auto& [name, value] : info)
     if (resp::info_index(name, "origin")) urls.push_back(value);
-  if (!urls.empty()) return urls;
-  for (const auto& [name, value] : info)
-    if (resp::info_index(name, "server"))
-      urls.push_back(fmt::format("redis://{}", resp::info_item(value, "name")));
   return urls;
 }
 

@@ -22,8 +22,8 @@
 
 namespace banyan::dashboard::slots {
 
-// Whether a server cannot be asked BANYAN.CUSTODY, because it is Redis, Valkey or Banyan up to
-// version 0.4, or because the dashboard's user lacks the permission.
+// Whether a server cannot be asked BANYAN.CUSTODY, because it is Redis or Valkey, or because the
+// dashboard's user lacks the permission.
 inline bool offers_no_custody(const resp::Value& reply) {
   return reply.text.starts_with("ERR unknown command") || reply.text.starts_with("NOPERM");
 }
