@@ -259,7 +259,7 @@ TEST(DiskPowerCut, a_last_line_without_an_end_stays_as_it_is) {
 }
 
 TEST(DiskPowerCut, an_io_error_or_a_full_disk_leaves_the_old_text_or_the_new_one) {
-  for (double Faults::*const fault :
+  for (double Faults::* const fault :
        {&Faults::write_error, &Faults::sync_error, &Faults::rename_error}) {
     const auto seen = after_power_cuts([fault](DiskTest& t) {
       t.disk.put("/data/f", "old content");

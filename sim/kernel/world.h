@@ -109,7 +109,7 @@ class World {
   // Trouble (world_trouble.cc).
   using Trouble = void (World::*)();
   void expect_trouble();
-  void expect(double Faults::*rate, Trouble trouble);
+  void expect(double Faults::* rate, Trouble trouble);
   NodeId draw_node();
   NodeId draw_machine();
   void cut_something();

@@ -13,7 +13,7 @@ void World::expect_trouble() {
   expect(&Faults::wall_jumps_per_s, &World::jump_something);
 }
 
-void World::expect(double Faults::*rate, Trouble trouble) {
+void World::expect(double Faults::* rate, Trouble trouble) {
   if (faults_.*rate <= 0) return;
   const double mean_us = 1e6 / (faults_.*rate);
   const Duration delay = draw_exponential(rng_, Duration(static_cast<std::int64_t>(mean_us)));

@@ -25,8 +25,7 @@ std::string inner_field(Bytes text) {
 std::string clean_cause(Bytes text) {
   text = text.substr(0, text.find(", with args beginning with"));
   std::string cause(text.substr(0, kCauseBytesMax));
-  std::ranges::replace_if(
-      cause, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(cause, [](char c) { return c < ' ' || c > '~'; }, '?');
   if (text.size() > kCauseBytesMax) cause.replace(kCauseBytesMax - 3, 3, "...");
   return cause;
 }

@@ -88,8 +88,7 @@ std::string Error::reply_line() const {
   std::string line(c.word);
   if (!line.empty()) line += ' ';
   line += text();
-  std::replace_if(
-      line.begin(), line.end(), [](char ch) { return ch == '\r' || ch == '\n'; }, ' ');
+  std::replace_if(line.begin(), line.end(), [](char ch) { return ch == '\r' || ch == '\n'; }, ' ');
   return line;
 }
 

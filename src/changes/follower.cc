@@ -166,9 +166,7 @@ void Follower::carry_out() {
               send(encoded);
             },
             [&](const link::SendNewline&) { send("\n"); },
-            [&](const link::SendAck&) {
-              send(resp::encode_command({"REPLCONF", "ACK", "0"}));
-            },
+            [&](const link::SendAck&) { send(resp::encode_command({"REPLCONF", "ACK", "0"})); },
             [&](const link::BeginSnapshot& a) { handle(a); },
             [&](const link::LoadSnapshot& a) { handle(a); },
             [&](const link::AbortSnapshot&) {

@@ -153,7 +153,7 @@ namespace {
 
 struct OutputClass {
   std::string_view name, other_name;  // the old name is what CONFIG GET shows
-  OutputLimit Limits::*limit;
+  OutputLimit Limits::* limit;
 };
 constexpr OutputClass kOutputClasses[] = {
     {"normal", "normal", &Limits::normal_output},

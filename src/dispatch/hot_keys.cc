@@ -19,7 +19,7 @@ void HotKeys::note(unsigned worker, std::span<const store::Key> keys, Cost cost,
 }
 
 void HotKeys::forget_light(Costs& keys) {
-  const auto bound_of = [&](std::uint64_t Cost::*measure) {
+  const auto bound_of = [&](std::uint64_t Cost::* measure) {
     std::vector<std::uint64_t> all;
     all.reserve(keys.size());
     for (const auto& [key, cost] : keys) all.push_back(cost.*measure);
@@ -43,7 +43,7 @@ HotKeys::Totals HotKeys::totals() const {
   return sum;
 }
 
-HotKeys::Ranking HotKeys::ranking(std::uint64_t Cost::*measure) const {
+HotKeys::Ranking HotKeys::ranking(std::uint64_t Cost::* measure) const {
   std::unordered_map<std::string, std::uint64_t> sums;
   for (const Share& share : shares_)
     for (const auto& [key, cost] : share.keys) sums[key] += cost.*measure;

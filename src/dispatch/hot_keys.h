@@ -49,7 +49,7 @@ class HotKeys {
   // The cost is divided among the keys.
   void note(unsigned worker, std::span<const store::Key> keys, Cost cost, Rng& rng);
   Totals totals() const;
-  Ranking ranking(std::uint64_t Cost::*measure) const;
+  Ranking ranking(std::uint64_t Cost::* measure) const;
 
   Request request;
 

@@ -253,14 +253,13 @@ Result<> Scripts::run(Call& call) {
   const auto keys = static_cast<std::size_t>(*count);
   begin(program->is_function ? scripts::RunningScript::Kind::function
                              : scripts::RunningScript::Kind::script);
-  const auto outcome =
-      engine.for_host(*this).run({.reference = reference,
-                                  .is_function = program->is_function,
-                                  .name = program->name,
-                                  .keys = call.words.subspan(3, keys),
-                                  .arguments = call.words.subspan(3 + keys),
-                                  .bytes_max = context.script_bytes_max},
-                                 call.reply);
+  const auto outcome = engine.for_host(*this).run({.reference = reference,
+                                                   .is_function = program->is_function,
+                                                   .name = program->name,
+                                                   .keys = call.words.subspan(3, keys),
+                                                   .arguments = call.words.subspan(3 + keys),
+                                                   .bytes_max = context.script_bytes_max},
+                                                  call.reply);
   end();
   if (!is_part)
     if (const std::int64_t end = runner_.end_block(); end != 0) session.last_write_offset = end;

@@ -102,9 +102,7 @@ TEST(JsonWriterDeathTest, refuses_wrong_nesting) {
       [](Writer& out) { out.begin_array(); },
       [](Writer& out) { out.end_array(); },
       [](Writer& out) { out.member("outside of an object", 1); },
-      [](Writer& out) {
-        out.object({{"without a value", [](Writer&) {}}});
-      },
+      [](Writer& out) { out.object({{"without a value", [](Writer&) {}}}); },
       [](Writer& out) {
         out.value(1);
         out.value(2);

@@ -264,7 +264,9 @@ TEST(Future, goes_on_without_its_caller) {
     client.futures().call<int>("ECHO", i).then(
         [&](const v1::Result<int>& number) { sum += *number; });
   while (sum != 5050) std::this_thread::yield();
-  { const auto dropped = client.futures().incr("n"); }
+  {
+    const auto dropped = client.futures().incr("n");
+  }
   EXPECT_EQ(client.echo("y"), "y");
 }
 

@@ -135,7 +135,7 @@ TEST_F(TlsTest, new_certificates_are_for_new_connections) {
 }
 
 TEST_F(TlsTest, settings_that_cannot_be_used_are_named) {
-  const auto refusal_of = [&](std::string TlsOptions::*field, const std::string& value) {
+  const auto refusal_of = [&](std::string TlsOptions::* field, const std::string& value) {
     TlsOptions options = certificates.options();
     options.*field = value;
     const Result<> configured = env.set_tls(options);

@@ -151,7 +151,7 @@ Remedy end_script(const Scene& scene, const std::string& address) {
   const bool has_failover = scene.survey.kind() != Survey::Kind::servers;
   const std::string restart = has_failover ? scene.platform.restart(address) : "";
   const Bytes then = !restart.empty() ? ""
-                     : has_failover   ? " Start the server again afterwards."
+                     : has_failover ? " Start the server again afterwards."
                                     : " If it has a replica and no Sentinel, promote that replica, "
                                       "and start this server again only as its replica.";
   return {

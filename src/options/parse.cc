@@ -214,9 +214,8 @@ Result<std::vector<std::string>> extract(const Section& section, Words words) {
 }
 
 bool mentions(const Section& section, Words words) {
-  return std::ranges::any_of(words, [&](const std::string& word) {
-    return find_named({&section, 1}, word) != nullptr;
-  });
+  return std::ranges::any_of(
+      words, [&](const std::string& word) { return find_named({&section, 1}, word) != nullptr; });
 }
 
 }  // namespace banyan::options

@@ -104,8 +104,8 @@ GroupLimits read_own_limits() {
 
 // Identifies the file system that shows the control groups.
 std::pair<dev_t, unsigned long> group_mount() {
-  struct stat root {};
-  struct statvfs system {};
+  struct stat root{};
+  struct statvfs system{};
   if (::stat(kGroupRoot, &root) != 0 || ::statvfs(kGroupRoot, &system) != 0) return {};
   return {root.st_dev, system.f_fsid};
 }

@@ -165,7 +165,7 @@ CrashReport::CrashReport(Options options) {
                      .on_no_memory = on_no_memory,
                      .on_lost_data = [](const std::string& text) { say_all(text + "\n"); }});
   std::set_new_handler([] { end_for_memory(0); });
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_timeout;
   ::sigaction(SIGALRM, &action, nullptr);
   watch_thread();
@@ -180,7 +180,7 @@ CrashReport::~CrashReport() {
 
 void CrashReport::enable(bool on) {
   if (has_sanitizer()) return;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = on_crash;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER;
   if (!on) action = {};

@@ -105,7 +105,7 @@ Result<std::unique_ptr<File>> open_file(std::string_view operation, const std::s
 // On an SMB share, a lock forbids access to the bytes that it covers, and flock() covers them all.
 // So the mark of a file in use is a lock on one byte far behind its end.
 bool take_mark(int fd) {
-  struct flock range {};
+  struct flock range{};
   range.l_type = F_WRLCK;
   range.l_whence = SEEK_SET;
   range.l_start = off_t{1} << 62;
@@ -292,7 +292,7 @@ Result<std::unique_ptr<ScratchFile>> KernelFiles::create_scratch(const std::stri
 }
 
 DiskSpace KernelFiles::disk_space(const std::string& directory) {
-  struct statfs system {};
+  struct statfs system{};
   if (::statfs(directory.c_str(), &system) != 0 || ::access(directory.c_str(), W_OK) != 0 ||
       system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC)
     return {};

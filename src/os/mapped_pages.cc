@@ -30,7 +30,7 @@ Result<Descriptor> create_unnamed(const std::string& directory) {
 }
 
 Result<> check_room(int file, const std::string& directory, std::uint64_t wanted) {
-  struct statvfs system {};
+  struct statvfs system{};
   if (::fstatvfs(file, &system) != 0) return io_error("examine", directory, errno);
   const std::uint64_t free = std::uint64_t{system.f_bavail} * system.f_frsize;
   if (free >= wanted) return {};

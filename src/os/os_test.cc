@@ -172,7 +172,7 @@ TEST_F(FilesTest, a_created_file_counts_as_abandoned_when_no_process_writes_it) 
 TEST_F(FilesTest, no_lock_covers_the_content_of_a_created_file) {
   const auto file = files.create(at("temp"));
   const Descriptor other(::open(at("temp").c_str(), O_RDWR | O_CLOEXEC));
-  struct flock content {};
+  struct flock content{};
   content.l_type = F_WRLCK;
   content.l_len = off_t{1} << 50;
   EXPECT_EQ(::fcntl(other.get(), F_OFD_SETLK, &content), 0);

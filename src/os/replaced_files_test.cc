@@ -29,7 +29,7 @@ struct ReplacedFilesTest : testing::Test {
     std::ofstream(at(name)) << text;
   }
   unsigned mode(const std::string& name) const {
-    struct stat status {};
+    struct stat status{};
     EXPECT_EQ(::stat(at(name).c_str(), &status), 0);
     return status.st_mode & 0777;
   }
@@ -56,7 +56,7 @@ TEST_F(ReplacedFilesTest, the_owner_stays_when_root_writes) {
   put("a", "old\n");
   ASSERT_EQ(::chown(at("a").c_str(), 1234, 5678), 0);
   ASSERT_TRUE(write_whole_file(files, at("a"), "new\n"));
-  struct stat status {};
+  struct stat status{};
   ASSERT_EQ(::stat(at("a").c_str(), &status), 0);
   EXPECT_EQ(status.st_uid, 1234U);
   EXPECT_EQ(status.st_gid, 5678U);

@@ -79,7 +79,7 @@ struct Watchdog::Watched {
 Watchdog::Watchdog(Options options) : options_(std::move(options)) {
   std::array<void*, 1> frame;
   ::backtrace(frame.data(), 1);  // loads what it needs, which takes memory
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = Sample::on_signal;
   action.sa_flags = SA_SIGINFO | SA_RESTART;
   ::sigaction(watchdog_signal(), &action, nullptr);

@@ -139,25 +139,25 @@ Result<> set_client_connections(PoolDraft&, Bytes text) {
   return {};
 }
 
-template <bool PoolDraft::*field>
+template <bool PoolDraft::* field>
 Result<> set_draft_switch(PoolDraft& draft, Bytes text) {
   TRY(draft.*field, parse_switch(text));
   return {};
 }
 
-template <bool Pool::*field>
+template <bool Pool::* field>
 Result<> set_switch(PoolDraft& draft, Bytes text) {
   TRY(draft.pool.*field, parse_switch(text));
   return {};
 }
 
-template <std::int64_t PoolDraft::*field>
+template <std::int64_t PoolDraft::* field>
 Result<> set_number(PoolDraft& draft, Bytes text) {
   TRY(draft.*field, parse_count(text));
   return {};
 }
 
-template <std::vector<Address> PoolDraft::*field>
+template <std::vector<Address> PoolDraft::* field>
 Result<> add_address(PoolDraft& draft, Bytes text) {
   TRY(Address address, parse_address(text));
   (draft.*field).push_back(std::move(address));

@@ -120,9 +120,7 @@ std::string without_nested_brackets(Bytes code) {
     changed.append('[' + signs + '[').append(inner).append(']' + signs + ']');
     copied = whole.end();
   };
-  (void)Reader(
-      code, [](const Token&) {}, change)
-      .read();
+  (void)Reader(code, [](const Token&) {}, change).read();
   changed.append(copied, code.end());
   return changed;
 }

@@ -266,8 +266,7 @@ class ValueWriter {
       reply_.real(lua_tonumber(lua_, -1));
     } else if (get("big_number", LUA_TSTRING)) {
       std::string digits(text(-1));
-      std::ranges::replace_if(
-          digits, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+      std::ranges::replace_if(digits, [](char c) { return c == '\r' || c == '\n'; }, ' ');
       reply_.big_number(digits);
     } else if (get("verbatim_string", LUA_TTABLE)) {
       if (write_verbatim()) {

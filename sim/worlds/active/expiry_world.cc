@@ -95,8 +95,7 @@ class ExpiryScenario {
   // ---- Clients.
 
   // The script turns each reply into one line.
-  void send(
-      std::size_t at, const active::TestWords& words, OnReply on_reply = [](bool) {}) {
+  void send(std::size_t at, const active::TestWords& words, OnReply on_reply = [](bool) {}) {
     Site& site = sites_[at];
     if (!site.client->is_connected()) return;
     std::vector<Bytes> call{"EVAL",

@@ -115,9 +115,8 @@ void Deployment::form_cluster() {
     (void)ask(node(0), {"CLUSTER", "MEET", ip_of(other), "6379"});
   const std::string first = call(0, {"CLUSTER", "MYID"}).text;
   for (const std::size_t replica : {1U, 2U})
-    wait_for("a replica", [&] {
-      return !is_error(call(replica, {"CLUSTER", "REPLICATE", first}));
-    });
+    wait_for("a replica",
+             [&] { return !is_error(call(replica, {"CLUSTER", "REPLICATE", first})); });
 }
 
 void Deployment::wait_for(const char* what, const std::function<bool()>& holds) {

@@ -146,7 +146,7 @@ Result<> add_within_bounds(Call& call, const BoundedStep& step, std::optional<By
     const bool is_above = overflows ? amount > 0 : value > highest;
     value = !step.saturates ? old : is_above ? highest : lowest;
   }
-  if ((is_outside || std::is_floating_point_v<Number>)&&!Kind::subtract(value, old, amount))
+  if ((is_outside || std::is_floating_point_v<Number>) && !Kind::subtract(value, old, amount))
     return fail("applied increment would overflow");
   call.reply.array(2);
   Kind::reply(call, value);

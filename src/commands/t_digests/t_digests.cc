@@ -152,7 +152,7 @@ Result<> merge_digests(Call& call) {
 
 // --- Reading.
 
-template <double TDigest::Figures::*kExtreme>
+template <double TDigest::Figures::* kExtreme>
 Result<> get_extreme(Call& call) {
   TRY(const TDigest* digest, existing_digest(call));
   call.reply.real(digest->observations() > 0 ? digest->figures().*kExtreme : kNotANumber);

@@ -21,7 +21,7 @@ class StreamRecipe {
       : out_(out), stream_(stream), at_(out.notes<Place>()) {}
 
   bool write() {
-    constexpr bool (StreamRecipe::*kStages[])() = {
+    constexpr bool (StreamRecipe::* kStages[])() = {
         &StreamRecipe::find_deleted, &StreamRecipe::write_entries, &StreamRecipe::write_groups,
         &StreamRecipe::delete_stand_ins};
     for (; at_.stage < std::size(kStages); ++at_.stage)

@@ -55,8 +55,7 @@ TEST_F(EvictionPoolTest, an_empty_database_has_no_candidates) {
     EXPECT_FALSE(pool.gather(keyspace, {.database = 3}, rng, kAnyTable, score));
     insert(keyspace, "stays");
     EXPECT_FALSE(pool.gather(keyspace, {.only_expiring = true}, rng, kAnyTable, score));
-    EXPECT_FALSE(pool.gather(
-        keyspace, {}, rng, [](std::uint32_t) { return false; }, score));
+    EXPECT_FALSE(pool.gather(keyspace, {}, rng, [](std::uint32_t) { return false; }, score));
     EXPECT_TRUE(pool.empty());
     EXPECT_TRUE(pool.gather(keyspace, {}, rng, kAnyTable, score));
     EXPECT_EQ(evict(keyspace, pool.take_best()), "stays");

@@ -61,7 +61,7 @@ void TableSet::join(const TableContext& context) {
   for (std::uint32_t i = 0; i < count_; ++i) table(i).join(context);
 }
 
-std::uint64_t TableSet::sum(std::atomic<std::uint64_t> Totals::*figure) const {
+std::uint64_t TableSet::sum(std::atomic<std::uint64_t> Totals::* figure) const {
   std::uint64_t sum = 0;
   for (unsigned i = 0; i < context_->partitions; ++i)
     sum += (content()->totals[i].*figure).load(std::memory_order_relaxed);

@@ -120,7 +120,7 @@ class TableSet {
     Totals* totals = content()->totals.get();
     return totals == nullptr ? nullptr : totals + (number_of(table) & (context_->partitions - 1));
   }
-  std::uint64_t sum(std::atomic<std::uint64_t> Totals::*figure) const;
+  std::uint64_t sum(std::atomic<std::uint64_t> Totals::* figure) const;
   std::uint64_t keys_of_partition(unsigned partition, bool only_expiring) const;
 
   void count(const Table& table, std::int64_t keys, std::int64_t expiring) const {

@@ -151,9 +151,8 @@ std::shared_ptr<encodings::Loan> Series::share_with(Series& reader) {
 void Series::write_json(json::Writer& out) const {
   const auto write_labels = [this](json::Writer& to) {
     to.begin_array();
-    identity().for_each_label([&to](const Label& each) {
-      to.array({json::bytes(each.name), json::bytes(each.value)});
-    });
+    identity().for_each_label(
+        [&to](const Label& each) { to.array({json::bytes(each.name), json::bytes(each.value)}); });
     to.end_array();
   };
   const auto write_rule = [](json::Writer& to, const Rule& rule) {

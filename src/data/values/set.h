@@ -121,9 +121,8 @@ void Set::visit(const Fn& fn) const {
 template <class Fn>
 std::uint64_t Set::scan(std::uint64_t cursor, const Fn& fn) const {
   if (encoding() == Encoding::hashtable)
-    return table().scan(cursor, [&](const encodings::PackedItem& item) {
-      fn(SetMember{item.member, 0, false});
-    });
+    return table().scan(
+        cursor, [&](const encodings::PackedItem& item) { fn(SetMember{item.member, 0, false}); });
   for_each(fn);
   return 0;
 }

@@ -168,7 +168,7 @@ Result<> hotkeys_get(Call& call) {
     name(text);
     call.reply.integer(static_cast<std::int64_t>(value));
   };
-  const auto ranking = [&](Bytes text, std::uint64_t HotKeys::Cost::*measure) {
+  const auto ranking = [&](Bytes text, std::uint64_t HotKeys::Cost::* measure) {
     const HotKeys::Ranking ranked = keys.ranking(measure);
     name(text);
     call.reply.array(2 * ranked.size());

@@ -71,8 +71,7 @@ Result<Duration> parse_wait_ms(Bytes word) {
 }
 
 void answer_error(const DeferredReply& client, std::string line, bool closes) {
-  answer(
-      client, [line = std::move(line)](resp::ReplyWriter& reply) { reply.error(line); }, closes);
+  answer(client, [line = std::move(line)](resp::ReplyWriter& reply) { reply.error(line); }, closes);
 }
 
 }  // namespace banyan::node

@@ -32,9 +32,8 @@ class PendingInput {
   void gather(std::size_t room, bool doubles, const Read& read) {
     make_room(room, doubles);
     const std::size_t old = buffer_.size();
-    buffer_.resize_and_overwrite(old + room, [&](char* data, std::size_t) {
-      return old + read({data + old, room});
-    });
+    buffer_.resize_and_overwrite(
+        old + room, [&](char* data, std::size_t) { return old + read({data + old, room}); });
     charge();
   }
   void drop(std::size_t count);

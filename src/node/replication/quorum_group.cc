@@ -195,23 +195,22 @@ void QuorumGroup::carry_out() {
 
 void QuorumGroup::carry_out(const quorum_mode::Action& action) {
   using Kind = VoterQuestion::Kind;
-  std::visit(overloaded{
-                 [&](const LogLine& a) { node_.logger().write(a); },
-                 [&](const quorum_mode::Persist&) { store(); },
-                 [&](const quorum_mode::LeaveLeader&) { leave_leader(); },
-                 [&](const quorum_mode::Reply& a) { reply(a); },
-                 [&](const quorum_mode::AskPromise& a) {
-                   send(a.voters, {Kind::promise, a.wanted});
-                 },
-                 [&](const quorum_mode::AskState& a) { send(a.voters, {}); },
-                 [&](const quorum_mode::Announce& a) {
-                   send(a.voters, {Kind::leads, a.leader, node_.log().next().bytes()});
-                 },
-                 [&](const quorum_mode::Fetch& a) { follow(a.voter); },
-                 [&](const quorum_mode::Lead& a) { begin_leading(a.epoch); },
-                 [&](const quorum_mode::Follow& a) { follow_leader(a.leader); },
-             },
-             action);
+  std::visit(
+      overloaded{
+          [&](const LogLine& a) { node_.logger().write(a); },
+          [&](const quorum_mode::Persist&) { store(); },
+          [&](const quorum_mode::LeaveLeader&) { leave_leader(); },
+          [&](const quorum_mode::Reply& a) { reply(a); },
+          [&](const quorum_mode::AskPromise& a) { send(a.voters, {Kind::promise, a.wanted}); },
+          [&](const quorum_mode::AskState& a) { send(a.voters, {}); },
+          [&](const quorum_mode::Announce& a) {
+            send(a.voters, {Kind::leads, a.leader, node_.log().next().bytes()});
+          },
+          [&](const quorum_mode::Fetch& a) { follow(a.voter); },
+          [&](const quorum_mode::Lead& a) { begin_leading(a.epoch); },
+          [&](const quorum_mode::Follow& a) { follow_leader(a.leader); },
+      },
+      action);
 }
 
 VoterFiles::Content QuorumGroup::content() const {

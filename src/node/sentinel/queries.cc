@@ -13,7 +13,7 @@ using sentinel::Sentinel;
 
 namespace {
 
-Result<> reply_peers(Call& call, std::list<Peer> sentinel::Group::*peers) {
+Result<> reply_peers(Call& call, std::list<Peer> sentinel::Group::* peers) {
   TRY(const sentinel::Group* group, group_of(call));
   std::vector<const Peer*> shown;
   for (const Peer& each : group->*peers) {

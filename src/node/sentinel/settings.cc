@@ -89,7 +89,7 @@ Result<> set_sentinel_settings(Call& call) {
 
 struct Period {
   Bytes name;
-  Duration sentinel::Periods::*value;
+  Duration sentinel::Periods::* value;
 };
 constexpr Period kPeriods[] = {
     {"info-period", &sentinel::Periods::info},

@@ -64,8 +64,7 @@ class Snapshots {
   // Requires !is_running(). `over` gets the result, also if the snapshot cannot start.
   using Over = std::move_only_function<void(bool ok, std::int64_t bytes)>;
   // `at_cut` runs alone on the node, at the cut.
-  Result<> start_file(
-      Over over, const std::function<void()>& at_cut = [] {});
+  Result<> start_file(Over over, const std::function<void()>& at_cut = [] {});
   // The same, as soon as no other snapshot is running.
   void start_file_when_free(Over over);
   // False if none is scheduled.

@@ -257,10 +257,9 @@ void run_command(const Call& call) {
   if (const Result<> placed = check_slots(call, *facts, views); !placed)
     return call.refuse(Status::conflict, placed.error().describe());
   if (!facts->is_readonly && !record_command(call, *facts, views)) return;
-  ask_node(reporting_command(call, *facts, role, views), words,
-           [](json::Writer& out, const Value& reply) {
-             out.object({{"reply", resp::to_text(reply)}});
-           });
+  ask_node(
+      reporting_command(call, *facts, role, views), words,
+      [](json::Writer& out, const Value& reply) { out.object({{"reply", resp::to_text(reply)}}); });
 }
 
 constexpr Field kNode[] = {{"node", Type::text, true, "The address of the node."}};
@@ -281,9 +280,7 @@ constexpr Route kNodeRoutes[] = {
     {"POST", "/api/node/clients", Role::look, "Returns CLIENT LIST, for at most 1000 clients.",
      kNode, show_clients},
     {"POST", "/api/node/commands", Role::look, "Returns the names of a node's commands.", kNode,
-     [](const Call& call) {
-       ask_node(call, {"COMMAND", "LIST"}, json::write_reply);
-     }},
+     [](const Call& call) { ask_node(call, {"COMMAND", "LIST"}, json::write_reply); }},
     {"POST", "/api/node/settings", Role::look,
      "Returns the settings that differ within the group of a node.", kNode, compare_settings},
     {"POST", "/api/command", Role::edit,

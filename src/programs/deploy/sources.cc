@@ -167,7 +167,7 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
   TRY(Description read, read_description_file(files, told.files[0]));
   Sources sources{.description = std::move(read), .folder = told.passwords};
   Description& description = sources.description;
-  for (int number = 0; Machine & machine : description.machines)
+  for (int number = 0; Machine& machine : description.machines)
     if (++number; told.is_local && !machine.host.starts_with("127."))
       machine.host = fmt::format("127.0.1.{}", number);
   if (sources.folder.empty())

@@ -26,7 +26,7 @@ std::vector<resp::Value> ask_members(const Scene& scene,
     calls.back().commands.push_back(each.words);
   }
   std::vector<resp::Value> all;
-  for (std::size_t i = 0; deploy::Wire::Replies & replies : scene.tools.wire.call(calls)) {
+  for (std::size_t i = 0; deploy::Wire::Replies& replies : scene.tools.wire.call(calls)) {
     const std::size_t count = calls[i++].commands.size();
     if (replies)
       all.append_range(*std::move(replies));

@@ -123,13 +123,13 @@ Result<> FileWriter::sync_file() {
 }
 
 Result<struct stat> FileWriter::status() const {
-  struct stat file {};
+  struct stat file{};
   if (::fstat(file_.get(), &file) != 0) return os::io_error("stat", path_, errno);
   return file;
 }
 
 bool FileWriter::is_at_path(const struct stat& file) const {
-  struct stat named {};
+  struct stat named{};
   return ::stat(path_.c_str(), &named) == 0 && named.st_dev == file.st_dev &&
          named.st_ino == file.st_ino;
 }

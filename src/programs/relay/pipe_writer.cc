@@ -20,7 +20,7 @@ bool is_standard_output(const std::string& path) { return path == "-" || path ==
 
 // Standard output may be shared with other programs, so it is never truncated or reopened.
 bool PipeWriter::is_for(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return is_standard_output(path) ||
          (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode));
 }
@@ -29,7 +29,7 @@ Result<> PipeWriter::open() {
   pipe_ = os::Descriptor(is_standard_output(path_)
                              ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
                              : ::open(path_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!pipe_.is_open() || ::fstat(pipe_.get(), &status) != 0)
     return os::io_error("open", name(), errno);
   if (S_ISFIFO(status.st_mode)) kind_ = Kind::pipe;

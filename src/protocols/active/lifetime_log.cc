@@ -84,7 +84,7 @@ Command deletion_in(const Call& call) {
     return {"DEL", call.arg(word)};
   const bool deletes =
       name.starts_with("json.") ? call.size() == 2 || call.arg(2) == "$" || call.arg(2) == "."
-      : name == "delex"         ? call.size() == 2
+      : name == "delex" ? call.size() == 2
                         : name.ends_with("getdel") || (name.contains("ex") && ends_at_once(call));
   if (!deletes) return {};
   if (!name.starts_with('h')) return {"DEL", call.arg(1)};

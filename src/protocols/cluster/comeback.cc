@@ -57,11 +57,13 @@ std::string describe_wait_for(const Node& replica) {
 // A replica that has not answered since our start may be starting, too, and have the most data.
 bool awaits_first_answer(const Step& step) {
   return step.real < step.state.comeback_until &&
-         std::ranges::any_of(step.state.nodes, [&](const auto& each) {
-           if (is_coming(each.second, step.state, step.real)) return true;
-           return is_working_replica(each.second, step.state) &&
-                  each.second.answered_at == Instant{};
-         });
+         std::ranges::any_of(
+             step.state.nodes,
+             [&](const auto& each) {
+               if (is_coming(each.second, step.state, step.real)) return true;
+               return is_working_replica(each.second, step.state) &&
+                      each.second.answered_at == Instant{};
+             });
 }
 
 bool knows_offsets(const Step& step) {
@@ -133,9 +135,9 @@ void give_way(Step& step) {
 bool waits_for_replicas(const Step& step) {
   const State& state = step.state;
   return step.real < state.comeback_until && state.self().is_voter() &&
-         std::ranges::any_of(state.nodes, [&](const auto& each) {
-           return may_have_more(each.second, state, step.real);
-         });
+         std::ranges::any_of(
+             state.nodes,
+             [&](const auto& each) { return may_have_more(each.second, state, step.real); });
 }
 
 // In quorum mode the voters of the shard decide whose data count.

@@ -37,7 +37,7 @@ Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
 
 struct LabelKind {
   ExtensionType type;
-  std::string Labels::*label;
+  std::string Labels::* label;
   Result<> (*check)(Bytes);
 };
 constexpr LabelKind kLabels[] = {

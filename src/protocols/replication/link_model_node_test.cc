@@ -248,16 +248,16 @@ void Node::carry_out(ReplicaId id, const feed::Action& action) {
 }
 
 void Node::carry_out(const plan::Action& action) {
-  std::visit(
-      Overloaded{
-          [](const LogLine&) {},
-          [&](const plan::StartSnapshot& a) { start_snapshot(a); },
-          [&](const plan::JoinSnapshot& a) {
-            tell(a.id, feed::SnapshotStarted{running_->cut, running_->target, running_->mark});
-          },
-          [&](const plan::CancelSnapshot&) { running_->is_cancelled = true; },
-      },
-      action);
+  std::visit(Overloaded{
+                 [](const LogLine&) {},
+                 [&](const plan::StartSnapshot& a) { start_snapshot(a); },
+                 [&](const plan::JoinSnapshot& a) {
+                   tell(a.id,
+                        feed::SnapshotStarted{running_->cut, running_->target, running_->mark});
+                 },
+                 [&](const plan::CancelSnapshot&) { running_->is_cancelled = true; },
+             },
+             action);
 }
 
 void Node::read_session(ReplicaId id, Bytes bytes) {

@@ -139,9 +139,11 @@ bool awaits_witness(const Group& group, const Peer& peer, AwakeInstant now) {
   if (&peer != &group.primary || peer.member_history.line.empty() || !peer.info->has_keys)
     return false;
   return now - peer.met_at < kWitnessWait &&
-         std::ranges::any_of(group.replicas, [&](const Peer& replica) {
-           return replica.commands.is_up() && (!replica.info || replica.info_at < peer.met_at);
-         });
+         std::ranges::any_of(
+             group.replicas,
+             [&](const Peer& replica) {
+               return replica.commands.is_up() && (!replica.info || replica.info_at < peer.met_at);
+             });
 }
 
 // Of a process that is not related to any member.

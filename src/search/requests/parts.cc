@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::uint64_t kPartFormat = 1;
 constexpr Bytes kPartialMark = "G";  // packed slots begin with another byte
-constexpr double Figures::*kSummedFigures[] = {
+constexpr double Figures::* kSummedFigures[] = {
     &Figures::documents,     &Figures::terms,           &Figures::records,
     &Figures::posting_bytes, &Figures::document_bytes,  &Figures::failures,
     &Figures::vector_bytes,  &Figures::unlinked_vectors};

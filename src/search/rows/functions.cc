@@ -115,7 +115,7 @@ std::optional<std::tm> calendar_time(const Value& value, double earliest) {
   return parts;
 }
 
-template <int std::tm::*part, int offset = 0>
+template <int std::tm::* part, int offset = 0>
 Result<Value> part_of_date(Values arguments) {
   const std::optional<std::tm> parts = calendar_time(arguments[0], 0);
   return parts ? Value::of_number((*parts).*part + offset) : Value::null();

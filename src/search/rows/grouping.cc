@@ -95,7 +95,7 @@ Emitted Grouping::emit(Row& row, bool is_partial, std::int64_t& work) {
   for (std::size_t i = 0; !is_partial && i < reductions_.size(); ++i)
     if (group.accumulators[i].shed(reductions_[i], work)) return Emitted::nothing_yet;
   row.assign(keys_.size(), {});
-  for (Unpacker keys(group.keys->first); Value & value : row) value.unpack(keys);
+  for (Unpacker keys(group.keys->first); Value& value : row) value.unpack(keys);
   bool has_more = false;
   for (std::size_t i = 0; i < reductions_.size(); ++i) {
     Accumulator& each = group.accumulators[i];

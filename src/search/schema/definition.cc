@@ -30,8 +30,8 @@ Result<> parse_matcher(Field& field, Arguments& arguments) {
 
 struct FieldOption {
   Bytes name, arguments, summary;
-  unsigned types;               // a bit for each FieldType that accepts it
-  bool Field::*flag = nullptr;  // of an option that FT.INFO lists by its name
+  unsigned types;                // a bit for each FieldType that accepts it
+  bool Field::* flag = nullptr;  // of an option that FT.INFO lists by its name
   Result<> (*parse)(Field& field, Arguments& words) = nullptr;
 };
 constexpr unsigned kOfText = 1, kOfTag = 2, kOfScalars = 15, kOfShape = 32, kOfAnyType = 63;

@@ -18,7 +18,7 @@ constexpr Duration kSilenceMax = WriterClaim::kSilenceMax, kRecordPollPause = 50
 // is the boot of this machine and the namespace in which the ID counts.
 std::string identify_process(Files& files, Bytes id) {
   constexpr int kFieldsBeforeStart = 19;
-  struct stat space {};
+  struct stat space{};
   const auto boot = read_whole_file(files, "/proc/sys/kernel/random/boot_id");
   const auto facts = read_whole_file(files, fmt::format("/proc/{}/stat", id));
   if (!boot || !facts || ::stat("/proc/self/ns/pid", &space) != 0) return "";

@@ -23,8 +23,7 @@ constexpr std::size_t kRdbChunkBytes = std::size_t{1} << 20;
 // Servers make their data directory their working directory. Returns the ID of such a process, if
 // this user may look at it.
 std::string server_working_in(Files& files, const std::string& directory) {
-  struct stat wanted {
-  }, found{};
+  struct stat wanted{}, found{};
   if (::stat(directory.c_str(), &wanted) != 0) return "";
   for (const std::string& id : files.list("/proc").value_or(std::vector<std::string>()))
     if (::stat(fmt::format("/proc/{}/cwd", id).c_str(), &found) == 0 &&
@@ -36,7 +35,7 @@ std::string server_working_in(Files& files, const std::string& directory) {
 
 // Whether the path is a snapshot or an append-only directory, whatever its name is.
 bool holds_data(Files& files, const std::string& path) {
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(path.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode))
     return std::ranges::any_of(files.list(path).value_or(std::vector<std::string>()),
                                [](Bytes name) { return name.ends_with(".manifest"); });
@@ -102,7 +101,7 @@ Result<> DirectoryTarget::check_disk() const {
   std::string existing = options_.directory;
   while (!files_.exists(existing) && existing != directory_of(existing))
     existing = directory_of(existing);
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::access((existing + "/").c_str(), W_OK | X_OK) != 0 ||
       ::statvfs(existing.c_str(), &disk) != 0)
     return os::io_error("write to", existing, errno);

@@ -18,7 +18,7 @@ constexpr Bytes kUnfinished = "unfinished";
 
 // Returns nothing if there is no such file. Files::exists() would hide other errors.
 Result<std::optional<std::uint64_t>> size_of_file(const std::string& path) {
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(path.c_str(), &facts) == 0) return static_cast<std::uint64_t>(facts.st_size);
   if (errno == ENOENT) return std::nullopt;
   return os::io_error("examine", path, errno);
@@ -167,7 +167,7 @@ class Folder final : public Destination {
 
 // Some file systems have no owners, and NFS may treat root as nobody, so a failure is ignored.
 void give_to_owner_of(const std::string& model, const std::string& path) {
-  struct stat facts {};
+  struct stat facts{};
   if (::geteuid() == 0 && ::stat(model.c_str(), &facts) == 0)
     std::ignore = ::lchown(path.c_str(), facts.st_uid, facts.st_gid);
 }

@@ -159,7 +159,7 @@ void write_point(json::Writer& out, const Point& point) {
 
 }  // namespace
 
-std::uint64_t Backup::sum_of(std::uint64_t Base::*figure) const {
+std::uint64_t Backup::sum_of(std::uint64_t Base::* figure) const {
   std::uint64_t sum = 0;
   for (const Base& base : bases) sum += base.*figure;
   return sum;

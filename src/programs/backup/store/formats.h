@@ -64,7 +64,7 @@ struct Backup {
   std::vector<Base> bases{};
   std::optional<Break> open_break{};  // if the source had not recovered from it
 
-  std::uint64_t sum_of(std::uint64_t Base::*figure) const;
+  std::uint64_t sum_of(std::uint64_t Base::* figure) const;
   std::uint64_t first_segment() const;
   UnixMs oldest_base_time() const;
   bool operator==(const Backup&) const = default;

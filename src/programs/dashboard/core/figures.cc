@@ -53,7 +53,7 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
     if (facts.tool_commands < 0) load[Measure::requests] = as_figure(facts.requests);
     return;
   }
-  const auto rate = [&](std::int64_t Counters::*counter) {
+  const auto rate = [&](std::int64_t Counters::* counter) {
     const double growth =
         static_cast<double>(counters.*counter) - static_cast<double>(before.*counter);
     return std::max(growth, 0.0) * 1000 / static_cast<double>(node.heard - before.time);

@@ -74,10 +74,12 @@ void Latencies::on_report(const std::string& address, const resp::Value& stats,
   // After a restart or CONFIG RESETSTAT the totals begin again, so there is no difference.
   const bool continues =
       last.time != 0 && last.time < now && last.error == next.error &&
-      std::ranges::all_of(last.totals, [&](const auto& each) {
-        const auto found = next.totals.find(each.first);
-        return found != next.totals.end() && found->second.calls >= each.second.calls;
-      });
+      std::ranges::all_of(
+          last.totals,
+          [&](const auto& each) {
+            const auto found = next.totals.find(each.first);
+            return found != next.totals.end() && found->second.calls >= each.second.calls;
+          });
   if (continues) {
     next.window_ms = now - last.time;
     for (const auto& [name, total] : next.totals) {

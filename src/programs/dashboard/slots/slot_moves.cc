@@ -308,10 +308,8 @@ void SlotMoves::copy() {
                       .slots = marks(moves_.front().slots),
                       .login = login_,
                       .permit = permit_},
-      SlotCopy::Listener{.on_failed =
-                             [report](const std::string& why, bool is_final) {
-                               report(Failed{why, is_final});
-                             },
+      SlotCopy::Listener{.on_failed = [report](const std::string& why,
+                                               bool is_final) { report(Failed{why, is_final}); },
                          .on_secured = [report] { report(Secured{}); },
                          .on_drained = [report] { report(Drained{}); }});
 }

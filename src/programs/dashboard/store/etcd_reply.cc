@@ -41,8 +41,7 @@ std::string to_cause(Bytes message, Bytes secret) {
   if (may_quote && (text.contains(secret) || text.contains(quoted.substr(1, quoted.size() - 2))))
     return "the response is not shown because it contains the credentials";
   text.resize(std::min(text.size(), kCauseBytesMax));
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 127; }, ' ');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 127; }, ' ');
   return std::string(trim(text));
 }
 

@@ -32,7 +32,7 @@ bool is_equal(const Pool& a, const Pool& b) {
 }
 
 template <class T>
-std::optional<std::size_t> find_pool(const Settings& settings, T Pool::*field, const T& value) {
+std::optional<std::size_t> find_pool(const Settings& settings, T Pool::* field, const T& value) {
   const auto found = std::ranges::find(settings.pools, value, field);
   if (found == settings.pools.end()) return std::nullopt;
   return static_cast<std::size_t>(found - settings.pools.begin());

@@ -15,7 +15,7 @@ using client::Traffic;
 template <class T>
 struct Figure {
   Bytes name;
-  std::int64_t T::*value;
+  std::int64_t T::* value;
   Bytes meaning;
 };
 

@@ -22,8 +22,7 @@ namespace banyan::proxy {
 class Proxy {
  public:
   // The default suits simulated streams, which deliver what was written before they were closed.
-  Proxy(
-      Env& env, Settings settings, FinishSending finish_sending = [](Stream&) { return true; });
+  Proxy(Env& env, Settings settings, FinishSending finish_sending = [](Stream&) { return true; });
   ~Proxy();
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;
