@@ -5,7 +5,6 @@ import json
 import os
 import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 
 from devkit import npm
@@ -122,11 +121,11 @@ def need_page_tools(*more: str) -> None:
 
 
 def start_browser(page: Dashboard, script: str, login: str = "") -> subprocess.Popen:
-    """Runs a script of web/browser/, which leaves pictures in the folder for temporary files.
+    """Runs a script of web/browser/, which leaves pictures in the folder BANYAN_PICTURES, if set.
 
     `login`: as in "admin:secret@"."""
     need_page_tools("chromium-headless-shell")
-    pictures = Path(tempfile.gettempdir()) / "banyan-dashboard-pictures"
+    pictures = os.environ.get("BANYAN_PICTURES", "")
     return subprocess.Popen(
         ["node", ROOT / f"web/browser/{script}.mjs", f"http://{login}{page.address}", pictures],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

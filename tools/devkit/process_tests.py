@@ -23,7 +23,7 @@ PATIENCE = 3
 BROWSER = "chromium-headless-shell"
 # Many tests start ./dev or a script of ours, which would otherwise compile our libraries anew.
 PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
-          "PYTHONPYCACHEPREFIX": str(CACHE / "python")}
+          "PYTHONPYCACHEPREFIX": str(CACHE / "python"), "NODE_COMPILE_CACHE": str(CACHE / "node")}
 _servers: dict[frozenset[tuple[str, str]], ForkServer] = {}
 _servers_lock = threading.Lock()
 

@@ -1,11 +1,12 @@
-// For the scripts of this folder, which use the page as a person does: node SCRIPT URL FOLDER. They
-// write pictures into the folder, and end with an error if the page is wrong, or hard to use without
-// eyes or mouse, as far as axe-core finds out.
+// For the scripts of this folder, which use the page as a person does: node SCRIPT URL [FOLDER]. They
+// end with an error if the page is wrong, or hard to use without eyes or mouse, as far as axe-core
+// finds out. With a folder, they leave pictures there.
 import assert from "node:assert/strict";
-import axe from "axe-core";
+import { readFileSync } from "node:fs";
 import { chromium } from "playwright-core";
 
 const [address, folder] = process.argv.slice(2);
+const axe = readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8");
 const { origin: url, username, password } = new URL(address);
 
 // Runs in the page. A script can later call sendChange() or source.onerror() there.
@@ -43,6 +44,7 @@ export async function browse(use, timezoneId = undefined) {
       baseURL: url,
       httpCredentials: username ? { username, password } : undefined,
       colorScheme,
+      reducedMotion: "reduce", // an animation would keep a processor busy
       timezoneId,
       viewport: { width, height },
     });
@@ -60,8 +62,8 @@ export async function browse(use, timezoneId = undefined) {
     return page;
   };
   const shot = async (page, name) => {
-    await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
-    if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
+    if (folder) await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
+    if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
     const violations = await page.evaluate(
       async () => (await globalThis.axe.run({ resultTypes: ["violations"] })).violations,
     );
