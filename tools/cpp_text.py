@@ -8,6 +8,7 @@ _TOKEN = re.compile(
       | "(?:[^"\\\n]|\\.)*"
       | (?<![0-9a-fA-F])'(?:[^'\\\n]|\\.)*'  # not the separator of 1'000
     """, re.VERBOSE | re.DOTALL)
+_WORD = re.compile(r"""\w[\w']*|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\+\+|--|&&|\S""")
 
 
 def _blank(text: str) -> str:
@@ -36,6 +37,18 @@ def without_prose(text: str) -> str:
     lines = [line.rstrip() for line in _TOKEN.sub(replace, text).splitlines()]
     return "\n".join(line for before, line in zip(["", *lines], lines)
                      if line or "NOLINTNEXTLINE" in before or before.endswith("\\"))
+
+
+def without_layout(text: str) -> list[str]:
+    """The words of without_prose(), which a formatter leaves as they are. A line stays whole where
+    its end has a meaning: for the preprocessor, and for NOLINT."""
+    lines = without_prose(text).splitlines()
+    words: list[str] = []
+    for before, line in zip(["", *lines], lines):
+        is_whole = line.startswith("#") or "NOLINT" in line or "NOLINTNEXTLINE" in before or \
+            before.endswith("\\")
+        words += [line] if is_whole else _WORD.findall(line)
+    return words
 
 
 def strip_preprocessor(text: str) -> str:

@@ -2,7 +2,7 @@
 import os
 from dataclasses import dataclass
 
-from cpp_text import without_prose
+from cpp_text import without_layout
 
 from . import common
 from .common import CACHE, DevError, git
@@ -18,7 +18,7 @@ RECENT_HOURS = 3
 class Change:
     files: list[str]  # relative to the root; deleted files too
     since: str        # the commit with which they were compared
-    reworded: tuple[str, ...] = ()  # further C++ files, in which only comments have changed
+    reworded: tuple[str, ...] = ()  # further C++ files, changed only in comments or layout
 
 
 def is_ci() -> bool:
@@ -60,7 +60,7 @@ def is_reworded(name: str, commit: str) -> bool:
     if not name.endswith((".cc", ".h")) or not (path := common.ROOT / name).is_file():
         return False
     before = "\n".join(git("show", f"{commit}:{name}"))
-    return bool(before) and without_prose(before) == without_prose(path.read_text())
+    return bool(before) and without_layout(before) == without_layout(path.read_text())
 
 
 def since(commit: str) -> Change:

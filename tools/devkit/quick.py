@@ -57,9 +57,10 @@ def short_run() -> Selection:
     return Selection(all_parts(), not_run=[LEFT_OUT])
 
 
-def rest_of(full: Selection) -> Selection:
+def rest_of(usual: Selection) -> Selection:
     """Leaves out the process tests of the short run. Its unit tests and transcripts run again,
     with assertions and sanitizers."""
     done = {test.title for test in chosen_tests()}
-    return replace(full, process_tests={test.title for test in parts.all_process_tests()} - done,
-                   not_run=[*full.not_run, f"the {len(done)} process tests that ./dev test runs"])
+    assert usual.process_tests is not None
+    not_run = [*usual.not_run, f"the {len(done)} process tests that ./dev test runs"]
+    return replace(usual, process_tests=usual.process_tests - done, not_run=not_run)

@@ -4,11 +4,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
-from . import graph, parts
+from . import durations, graph, parts
 from .changes import Change
 from .common import ROOT
 from .parts import Part
-from .process_tests import ProcessTest
+from .process_tests import BROWSER, ProcessTest
 
 ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs", "arm-", "newest-")
 # The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
@@ -17,6 +17,9 @@ WORLD_TESTS = "unit:sim"
 # Each of these compiles or parses the source once more, for which continuous integration has no
 # time. asan:sim alone needs the worlds in the build `asan`.
 ONLY_IN_FULL = ("tsan:", "transcripts-tsan", "check:portable", "asan:sim")
+# A process test is *long* if it uses a browser, or if tests/durations.json gives it this much
+# processor time. About a ninth of the tests are long, and they take two thirds of the time.
+LONG_CPU_SECONDS = 4
 NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
@@ -137,15 +140,31 @@ def full(candidates: list[Part]) -> Selection:
     return Selection(list(filter(is_in_full, candidates)))
 
 
+def long_tests() -> list[ProcessTest]:
+    """The machine's own record does not count, so that a commit gets the same tests everywhere."""
+    costly = {name for name, took in durations.read(durations.COMMITTED).items()
+              if took.cpu_seconds >= LONG_CPU_SECONDS}
+    return [test for test in parts.all_process_tests()
+            if test.title in costly or BROWSER in test.programs]
+
+
+def has_changed(test: ProcessTest, impact: Impact) -> bool:
+    return Path(test.path) in impact.files or BROWSER in test.programs and impact.has("web/")
+
+
 def usual(candidates: list[Part], change: Change) -> Selection:
     """For continuous integration: what needs only the builds `checked` and `asan`. Of the unit
-    tests and fuzz targets, it takes those that contain changed code."""
+    tests, fuzz targets and long process tests, it takes those that have changed."""
     impact, candidates = Impact(change), full(candidates).parts
     costly = [part for part in candidates if part.name.startswith(ONLY_IN_FULL)]
     unchanged = [part for part in candidates
                  if part not in costly and is_due(part, impact) is False]
     chosen = Selection([part for part in candidates if part not in costly + unchanged])
     chosen.not_run.append(left_to_full(costly, "need builds of their own"))
+    long = {test.title for test in long_tests() if not has_changed(test, impact)}
+    chosen.process_tests = {test.title for test in parts.all_process_tests()} - long
+    chosen.not_run.append(f"{len(long)} long process tests (./dev test --full runs them, and "
+                          "./dev test --long only those)")
     if unchanged:
         chosen.not_run.append(left_to_full(unchanged, f"have not changed since {change.since}"))
     return chosen

@@ -18,6 +18,7 @@ from .schedule import Job, Outcome, Schedule, total_of
 from .selection import Selection
 
 SLOWEST_TOLD = 10
+PROCESS_PARTS = ("processes", "interop")
 # Names under which parts are known, too.
 SECOND_NAMES = {"voting": "quorum_mode", "service": "proxy_program", "site": "dashboard_program",
                 "program": "relay", "server": "node"}
@@ -34,6 +35,8 @@ def parser(name: str, about: str) -> argparse.ArgumentParser:
                       help="every test once, with assertions, sanitizers and the linters")
     size.add_argument("--rest", action="store_true",
                       help="what continuous integration runs after the short run")
+    size.add_argument("--long", action="store_true",
+                      help="the long process tests, which --rest leaves out")
     size.add_argument("--all", action="store_true",
                       help="every sanitizer, all seeds, fuzz targets, mutants, package proofs, "
                            "ARM and the newest compilers")
@@ -97,6 +100,9 @@ def select(options: argparse.Namespace) -> Selection:
         count = len(change.files) + len(change.reworded)
         say(f"{count} files have changed since {change.since}")
         return selection.affected(candidates, change) if count else Selection()
+    if options.long:
+        return Selection([part for part in candidates if part.name in PROCESS_PARTS],
+                         {test.title for test in selection.long_tests()})
     if options.all or options.names or options.list:
         return Selection(candidates)
     if options.rest:
@@ -109,8 +115,8 @@ def is_full(options: argparse.Namespace) -> bool:
 
 
 def is_narrowed(options: argparse.Namespace) -> bool:
-    return any([options.names, options.changed, options.since, options.filter, options.seeds,
-                options.rewrite])
+    return any([options.names, options.changed, options.long, options.since, options.filter,
+                options.seeds, options.rewrite])
 
 
 def is_whole(options: argparse.Namespace) -> bool:
@@ -216,7 +222,7 @@ def test_command(words: list[str]) -> int:
 def listing(chosen: Selection) -> list[str]:
     if chosen.process_tests is None:
         return [part.name for part in chosen.parts]
-    return [part.name for part in chosen.parts if part.name not in ("processes", "interop")] + \
+    return [part.name for part in chosen.parts if part.name not in PROCESS_PARTS] + \
         sorted(chosen.process_tests)
 
 

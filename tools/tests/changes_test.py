@@ -66,6 +66,16 @@ class ChangesTest(Repository):
             self.assertEqual((bool(change.files), bool(change.reworded)), (counts, not counts),
                              after)
 
+    def test_the_layout_is_no_change(self):
+        old = '#define A(b) b\nf(a, - -b, "x y");\n'
+        self.write("src/a.h", old)
+        self.commit()
+        for before, after, counts in (("a, ", "a,\n  ", False), ("f(", "f (", False),
+                                      ("- -", "--", True), ("x y", "x  y", True),
+                                      ("A(", "A (", True), ("b\nf", "b f", True)):
+            self.write("src/a.h", old.replace(before, after))
+            self.assertEqual(bool(changes.unpushed().files), counts, after)
+
     def test_main_has_changed_what_its_upstream_lacks(self):
         self.commit("src/old.cc")
         self.commit("src/pushed.cc")

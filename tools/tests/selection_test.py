@@ -22,14 +22,24 @@ class SelectionTest(unittest.TestCase):
     def areas(self, chosen):
         return {self.area_of[title] for title in chosen.process_tests}
 
-    def test_the_usual_run_has_every_process_test_and_says_what_it_leaves_out(self):
+    def test_the_usual_run_has_the_short_process_tests_and_says_what_it_leaves_out(self):
         chosen, names = self.choose(selection.usual)
-        self.assertEqual((chosen.process_tests, chosen.worlds), (None, None))
+        long = {test.title for test in selection.long_tests()}
+        self.assertEqual((chosen.process_tests, chosen.worlds), (set(self.area_of) - long, None))
+        self.assertLess(len(long), len(self.area_of) / 5)
         self.assertLessEqual({"transcripts", "transcripts-asan", "processes", "interop", "sim",
                               "unit:sim", "differential"}, names)
         self.assertFalse([name for name in names if name.startswith(("asan:", "tsan:", "fuzz:"))])
         self.assertRegex(chosen.not_run[0], r"check:portable, asan:sim, \d+ of tsan:\*.*--full")
-        self.assertRegex(chosen.not_run[1], r"check:tidy.* of asan:\*.* of fuzz:\*.*--full")
+        self.assertIn(f"{len(long)} long process tests", chosen.not_run[1])
+        self.assertRegex(chosen.not_run[2], r"check:tidy.* of asan:\*.* of fuzz:\*.*--full")
+
+    def test_the_usual_run_has_a_long_test_that_has_changed(self):
+        keyboard = "dashboard_api_test.test_the_page_without_a_mouse"
+        for file, has_it in (("tests/dashboard/dashboard_api_test.py", True),
+                             ("web/src/page.tsx", True), ("src/base/check.h", False)):
+            chosen, _ = self.choose(selection.usual, file)
+            self.assertEqual(keyboard in chosen.process_tests, has_it, file)
 
     def test_sanitizers_fuzzing_and_the_linter_follow_the_change(self):
         _, names = self.choose(selection.usual, "src/data/log/log.cc")
@@ -44,6 +54,7 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual({preset for preset, _ in needs.groups}, {"release", "checked", "asan"})
 
     def test_the_full_run_has_all_that_the_usual_one_leaves_out(self):
+        self.assertIsNone(selection.full(self.parts).process_tests)
         names = {part.name for part in selection.full(self.parts).parts}
         self.assertLessEqual({part.name for part in self.parts
                               if part.name.startswith(("asan:", "fuzz:", "check:"))}, names)
