@@ -100,7 +100,7 @@ void AofFiles::remove_leftovers() {
 
 Result<persist::AofFile> AofFiles::write_base() {
   const bool is_rdb = has_rdb_base(node_.settings());
-  const persist::AofFile base = manifest_.next_base(folder_->stem(), is_rdb);
+  persist::AofFile base = manifest_.next_base(folder_->stem(), is_rdb);
   node_.logger().notice("Writing {}, the first base of the append-only file.", base.name);
   TRY_DO(node_.env().files().make_directories(folder_->path()));
   TRY_DO(node_.snapshots().write_base_now({folder_->path_of(base), !is_rdb}));

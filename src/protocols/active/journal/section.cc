@@ -110,8 +110,11 @@ Section Section::unpack(Unpacker& in, const Section* before) {
   section.to = last.position;
   section.from = last.position - in.number(last.position);
   Progress had = Progress::unpack(in);
-  const bool is_shared = before != nullptr && *before->had == had;
-  section.had = is_shared ? before->had : std::make_shared<Progress>(std::move(had));
+  if (before != nullptr && *before->had == had) {
+    section.had = before->had;
+  } else {
+    section.had = std::make_shared<Progress>(std::move(had));
+  }
   section.previous = in.number(last.time);
   section.floor = in.number(last.time);
   section.database = static_cast<unsigned>(in.number(UINT16_MAX));
