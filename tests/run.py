@@ -52,16 +52,18 @@ def describe(files: list[Path]) -> list[process_tests.ProcessTest]:
 
 
 @cache
-def module_of(path: Path) -> ModuleType:
+def module_of(path: Path, text: bytes) -> ModuleType:
+    """With the text among the arguments, a file is loaded again when it has been edited."""
     return load(path)
 
 
 def prepare(path: str, name: str) -> forks.Work:
     """In the fork server, so that a file is loaded once for all its tests."""
+    file = Path(path)
     try:
-        return partial(run_one, Path(path), getattr(module_of(Path(path)), name))
-    except Exception:  # the file was edited during the run; the child fails in the same way
-        return lambda: run_one(Path(path), getattr(load(Path(path)), name))
+        return partial(run_one, file, getattr(module_of(file, file.read_bytes()), name))
+    except Exception:  # an edit has broken the file; the child reports the same error
+        return lambda: run_one(file, getattr(load(file), name))
 
 
 def run_one(path: Path, test: Callable[[Nodes], None]) -> int:

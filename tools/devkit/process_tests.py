@@ -21,9 +21,10 @@ PATIENCE = 3
 # The browser keeps a processor busy. Nobody waits for its processes, so their time is missing from
 # the measured time of a test.
 BROWSER = "chromium-headless-shell"
-# Many tests start ./dev or a script of ours, which would otherwise compile our libraries anew.
-PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
-          "PYTHONPYCACHEPREFIX": str(CACHE / "python"), "NODE_COMPILE_CACHE": str(CACHE / "node")}
+# Many tests start Python or Node.js, which would otherwise compile the same libraries each time.
+VARIABLES = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
+             "PYTHONPYCACHEPREFIX": str(CACHE / "python"),
+             "NODE_COMPILE_CACHE": str(CACHE / "node")}
 _servers: dict[frozenset[tuple[str, str]], ForkServer] = {}
 _servers_lock = threading.Lock()
 
@@ -52,7 +53,7 @@ def discover(files: list[Path], wanted: str = "") -> list[ProcessTest]:
     if not files:
         return []
     done = subprocess.run([sys.executable, RUNNER, "--describe", *files], capture_output=True,
-                          text=True, env=os.environ | PYTHON)
+                          text=True, env=os.environ | VARIABLES)
     if done.returncode != 0:
         raise DevError(f"the tests cannot be imported:\n{done.stderr[-3000:]}")
     tests = [ProcessTest(**each) for each in json.loads(done.stdout)]
@@ -72,8 +73,8 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
     if lacking := [peer for peer in test.peers if not peers.provide(peer)]:
         return Tally(skipped=1, remarks=[peers.how_to_get(lacking[0])])
     stopwatch = Stopwatch()
-    ended = fork_server(os.environ | env | PYTHON).watch([test.path, test.name],
-                                                         test.limit_s * PATIENCE)
+    server = fork_server(os.environ | env | VARIABLES)
+    ended = server.watch([test.path, test.name], test.limit_s * PATIENCE)
     if ended.code == SKIPPED and not test.peers:
         tally = Tally(skipped=1, remarks=[ended.output.strip()])
     elif ended.code == SKIPPED:
