@@ -29,6 +29,7 @@ PROGRAMS = ["banyan-installed", "banyan-history", "banyan-places", "banyan-clien
             "banyan-filtered-cache",
             "banyan-voting-model", pages.RENDERER]
 DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has them
+MUTATIONS, FEW_MUTATIONS = 20_000, 2_000  # of each fuzz target; few for --rest and --changed
 SHARES = 20  # a short run takes one of so many parts of the seeds
 
 
@@ -46,6 +47,7 @@ class Size:
     worlds: set[str] | None = None
     targets: set[str] | None = None  # of transcripts
     share: int = 0  # always the first in ./dev test, so that the same code gets the same verdict
+    mutations: int = MUTATIONS
 
     def takes_world(self, world: str) -> bool:
         return self.worlds is None or world in self.worlds
@@ -191,8 +193,9 @@ def run_fuzzer(name: str, target: str, size: Size) -> Tally:
     """The kept corpus and a fixed number of mutations of it, the same ones each time. libFuzzer
     adds what it learns to the first folder, which is thrown away."""
     with tempfile.TemporaryDirectory(prefix="banyan-fuzz-") as folder:
-        words = programs.fuzzer_words("asan", target,
-                                      [folder, "-seed=1", "-runs=20000", "-max_total_time=30"])
+        seconds = 30 * size.mutations // FEW_MUTATIONS  # two targets are slow enough to reach it
+        words = programs.fuzzer_words("asan", target, [folder, "-seed=1", f"-runs={size.mutations}",
+                                                       f"-max_total_time={seconds}"])
         ended = watch([*sanitizer_prefix(), *words], UNIT_LIMIT_S, os.environ | size.environment())
     tally = failure(name, ended.output[-8000:]) if ended.code else Tally(passed=1)
     tally.tests[name] = 0

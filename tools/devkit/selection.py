@@ -163,8 +163,8 @@ def usual(candidates: list[Part], change: Change) -> Selection:
     chosen.not_run.append(left_to_full(costly, "need builds of their own"))
     long = {test.title for test in long_tests() if not has_changed(test, impact)}
     chosen.process_tests = {test.title for test in parts.all_process_tests()} - long
-    chosen.not_run.append(f"{len(long)} long process tests (./dev test --full runs them, and "
-                          "./dev test --long only those)")
+    chosen.not_run.append(f"{len(long)} long process tests, and nine tenths of the fuzzers' "
+                          "mutations (./dev test --full runs them, and --long only those tests)")
     if unchanged:
         chosen.not_run.append(left_to_full(unchanged, f"have not changed since {change.since}"))
     return chosen

@@ -126,7 +126,8 @@ def is_whole(options: argparse.Namespace) -> bool:
 
 def jobs_of(chosen: Selection, options: argparse.Namespace, share: int = 0) -> list[Job]:
     size = Size(is_full(options), options.seeds, options.filter, options.rewrite,
-                chosen.process_tests, chosen.worlds, chosen.targets, share)
+                chosen.process_tests, chosen.worlds, chosen.targets, share,
+                parts.FEW_MUTATIONS if options.rest or options.changed else parts.MUTATIONS)
     needs, jobs = parts.Builds(), []
     for part in chosen.parts:
         its = part.jobs(size, needs)
