@@ -20,6 +20,7 @@ ONLY_IN_FULL = ("tsan:", "transcripts-tsan", "check:portable", "asan:sim")
 # A process test is *long* if it uses a browser, or if tests/durations.json gives it this much
 # processor time. About a ninth of the tests are long, and they take two thirds of the time.
 LONG_CPU_SECONDS = 4
+PAGE_TEST = "dashboard_test.test_the_page_in_a_browser"  # the one that stands for the others
 NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
@@ -149,7 +150,7 @@ def long_tests() -> list[ProcessTest]:
 
 
 def has_changed(test: ProcessTest, impact: Impact) -> bool:
-    return Path(test.path) in impact.files or BROWSER in test.programs and impact.has("web/")
+    return Path(test.path) in impact.files or test.title == PAGE_TEST and impact.has("web/")
 
 
 def usual(candidates: list[Part], change: Change) -> Selection:

@@ -35,11 +35,10 @@ class SelectionTest(unittest.TestCase):
         self.assertRegex(chosen.not_run[2], r"check:tidy.* of asan:\*.* of fuzz:\*.*--full")
 
     def test_the_usual_run_has_a_long_test_that_has_changed(self):
-        keyboard = "dashboard_api_test.test_the_page_without_a_mouse"
-        for file, has_it in (("tests/dashboard/dashboard_api_test.py", True),
+        for file, has_it in (("tests/dashboard/dashboard_test.py", True),
                              ("web/src/page.tsx", True), ("src/base/check.h", False)):
             chosen, _ = self.choose(selection.usual, file)
-            self.assertEqual(keyboard in chosen.process_tests, has_it, file)
+            self.assertEqual(selection.PAGE_TEST in chosen.process_tests, has_it, file)
 
     def test_sanitizers_fuzzing_and_the_linter_follow_the_change(self):
         _, names = self.choose(selection.usual, "src/data/log/log.cc")
